@@ -70,6 +70,9 @@ func (d *dumper) tree() *yaml.Node {
 	if c.Admin.othersOperate && !d.sums {
 		d.writeFalse(inside(root, "admin"), "othersReadOnly")
 	}
+	if !d.sums {
+		d.omitImpliedExposure(root)
+	}
 	return root
 }
 

@@ -13,7 +13,7 @@ type ConsulCatalogProvider struct {
 	Prefix            string         `yaml:"prefix" need:"true" secret:"no" doc:"Prefix of the tags that weir reads."`
 	Watch             bool           `yaml:"watch" doc:"Watches for changes, so that they take effect without waiting for the next refresh."`
 	RefreshInterval   Duration       `yaml:"refreshInterval" min:"100ms" doc:"Time between full refreshes of the service list. With watch, the interval is one minute."`
-	ExposedByDefault  bool           `yaml:"exposedByDefault" doc:"Also uses services that do not have the tag traefik.enable=true."`
+	ExposedByDefault  bool           `yaml:"exposedByDefault" doc:"Also uses services that do not have the tag traefik.enable=true. A service without any tag of weir or Traefik gets a router only if this key, defaultRule or constraints is written."`
 	Constraints       string         `yaml:"constraints" secret:"no" doc:"Expression that an instance's tags must satisfy for weir to use the instance."`
 	DefaultRule       string         `yaml:"defaultRule" secret:"rule" doc:"Template for the rule of HTTP routers that have no rule. Default: a Host matcher with the service's name."`
 	StrictChecks      []string       `yaml:"strictChecks" secret:"no" doc:"Health states in which an instance receives traffic: passing, warning, critical or maintenance. An instance has the worst state among its own checks and its node's checks. Default: passing and warning."`

@@ -15,7 +15,7 @@ type DockerProvider struct {
 	Password           string       `yaml:"password" secret:"all" doc:"Password for basic authentication at the Docker daemon."`
 	HTTPClientTimeout  Duration     `yaml:"httpClientTimeout" doc:"Timeout of one request to the Docker daemon. 0 means 30 seconds."`
 	Watch              bool         `yaml:"watch" doc:"Watches the Docker daemon for changes."`
-	ExposedByDefault   bool         `yaml:"exposedByDefault" doc:"Also uses containers that do not have the label traefik.enable."`
+	ExposedByDefault   bool         `yaml:"exposedByDefault" doc:"Also uses containers that do not have the label traefik.enable. A container without any label of weir or Traefik gets a router only if this key, defaultRule or constraints is written."`
 	Constraints        string       `yaml:"constraints" secret:"no" doc:"Expression that a container's labels must satisfy for weir to use the container."`
 	DefaultRule        string       `yaml:"defaultRule" secret:"rule" doc:"Template for the rule of HTTP routers that have no rule. Default: a Host matcher with the container's name."`
 	Network            string       `yaml:"network" secret:"no" doc:"Docker network through which weir connects to containers, unless the label traefik.docker.network names another network."`
@@ -70,7 +70,7 @@ type SwarmProvider struct {
 	HTTPClientTimeout  Duration     `yaml:"httpClientTimeout" doc:"Timeout of one request to the Docker daemon. 0 means 30 seconds."`
 	Watch              bool         `yaml:"watch" doc:"Watches the Docker daemon for changes."`
 	RefreshSeconds     Duration     `yaml:"refreshSeconds" min:"1s" doc:"Time between full refreshes of the task list while weir detects no changes."`
-	ExposedByDefault   bool         `yaml:"exposedByDefault" doc:"Also uses services that do not have the label traefik.enable."`
+	ExposedByDefault   bool         `yaml:"exposedByDefault" doc:"Also uses services that do not have the label traefik.enable. A service without any label of weir or Traefik gets a router only if this key, defaultRule or constraints is written."`
 	Constraints        string       `yaml:"constraints" secret:"no" doc:"Expression that a service's labels must satisfy for weir to use the service."`
 	DefaultRule        string       `yaml:"defaultRule" secret:"rule" doc:"Template for the rule of HTTP routers that have no rule. Default: a Host matcher with the service's name."`
 	Network            string       `yaml:"network" secret:"no" doc:"Docker network through which weir connects to tasks, unless the label traefik.swarm.network names another network."`

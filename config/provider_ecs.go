@@ -9,7 +9,7 @@ import (
 type ECSProvider struct {
 	Clusters             []string `yaml:"clusters" secret:"no" doc:"Names or ARNs of the ECS clusters to read. Default: the cluster named default."`
 	AutoDiscoverClusters bool     `yaml:"autoDiscoverClusters" doc:"Reads all clusters of the region, and ignores clusters."`
-	ExposedByDefault     bool     `yaml:"exposedByDefault" doc:"Also uses containers that do not have the label traefik.enable=true."`
+	ExposedByDefault     bool     `yaml:"exposedByDefault" doc:"Also uses containers that do not have the label traefik.enable=true. A container without any label of weir or Traefik gets a router only if this key, defaultRule or constraints is written."`
 	Constraints          string   `yaml:"constraints" secret:"no" doc:"Expression that a container's labels must satisfy for weir to use the container."`
 	DefaultRule          string   `yaml:"defaultRule" secret:"rule" doc:"Template for the rule of HTTP routers that have no rule. Default: a Host matcher with the task's group and the container's name, such as service-shop-web."`
 	HealthyTasksOnly     bool     `yaml:"healthyTasksOnly" doc:"Sends traffic only to tasks whose health status is HEALTHY. Otherwise, tasks with the status UNKNOWN receive traffic too."`

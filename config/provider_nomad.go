@@ -9,7 +9,7 @@ type NomadProvider struct {
 	Watch              bool          `yaml:"watch" doc:"Watches for changes, so that they take effect without waiting for the next refresh."`
 	RefreshInterval    Duration      `yaml:"refreshInterval" min:"100ms" doc:"Time between full refreshes of the service list. With watch, the interval is one minute."`
 	ThrottleDuration   Duration      `yaml:"throttleDuration" min:"0" doc:"Minimum time between full refreshes of the service list."`
-	ExposedByDefault   bool          `yaml:"exposedByDefault" doc:"Also uses services that do not have the tag traefik.enable=true."`
+	ExposedByDefault   bool          `yaml:"exposedByDefault" doc:"Also uses services that do not have the tag traefik.enable=true. A service without any tag of weir or Traefik gets a router only if this key, defaultRule or constraints is written."`
 	Constraints        string        `yaml:"constraints" secret:"no" doc:"Expression that an instance's tags must satisfy for weir to use the instance."`
 	DefaultRule        string        `yaml:"defaultRule" secret:"rule" doc:"Template for the rule of HTTP routers that have no rule. Default: a Host matcher with the service's name."`
 	Namespaces         []string      `yaml:"namespaces" secret:"no" doc:"Nomad namespaces to read. Object names include a listed namespace, as in shop@nomad-NAMESPACE. Default: the environment variable NOMAD_NAMESPACE, or else the namespace default."`

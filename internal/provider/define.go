@@ -64,15 +64,20 @@ func define(o *Object, options Options) ([]*definition, []Refusal) {
 	return d.defined, d.refused
 }
 
-// limitLabels disables an object that has more than maxLabels labels. Only its routers that may restrict access are
-// kept, marked as invalid, so that their requests do not fall through to other routers.
-func (d *definer) limitLabels() {
-	count := 0
-	for label := range d.object.Labels {
+// ownLabels returns the number of labels that have the prefix traefik or weir.
+func (o *Object) ownLabels() (count int) {
+	for label := range o.Labels {
 		if hasPrefixFold(label, "traefik.") || hasPrefixFold(label, "weir.") {
 			count++
 		}
 	}
+	return count
+}
+
+// limitLabels disables an object that has more than maxLabels labels. Only its routers that may restrict access are
+// kept, marked as invalid, so that their requests do not fall through to other routers.
+func (d *definer) limitLabels() {
+	count := d.object.ownLabels()
 	if count <= maxLabels {
 		return
 	}
@@ -175,6 +180,9 @@ func (d *definer) routers(protocol string, t *tree, automatic bool) {
 	if len(services) == 0 && slices.ContainsFunc(routers, func(r *tree) bool { return r.get("service") == nil }) {
 		services = []string{d.object.Base}
 		d.service(protocol, &tree{name: d.object.Base})
+	}
+	if automatic && d.NeedsLabel && d.object.ownLabels() == 0 {
+		return // other routers may still name the service
 	}
 	for _, r := range routers {
 		path, ok := d.pathOf(protocol+".routers.", r.name)

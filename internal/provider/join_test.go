@@ -30,6 +30,21 @@ func options() Options {
 	return Options{Provider: "docker", DefaultRule: func(o Object) (string, error) { return "Host(`" + o.Base + "`)", nil }}
 }
 
+func TestObjectWithoutLabelsGetsOnlyAService(t *testing.T) {
+	o := options()
+	o.NeedsLabel = true
+	other, own := container(1, ""), container(3, "")
+	other.Labels["com.example.traefik"], own.Labels["Weir.docker.network"] = "true", "bridge"
+	items, refused := Join([]Object{other, container(2, "enable=true"), own}, o)
+	var paths []string
+	for _, item := range items {
+		paths = append(paths, strings.TrimSuffix(strings.TrimPrefix(item.Path, "http."), "@docker"))
+	}
+	if got := strings.Join(paths, " "); got != "routers.c2 routers.c3 services.c1 services.c2 services.c3" || len(refused) > 0 {
+		t.Errorf("got %s, and refused %v", got, refused)
+	}
+}
+
 // flat returns a value as lines of key=value.
 func flat(prefix string, value any) (lines []string) {
 	switch v := value.(type) {

@@ -71,6 +71,7 @@ type Options struct {
 	DefaultRule     func(Object) (string, error) // for HTTP routers without a rule
 	Constraint      *Constraint                  // nil selects all objects
 	HiddenByDefault bool                         // use only objects with the label traefik.enable=true
+	NeedsLabel      bool                         // an object without any label of weir or Traefik gets a service, but no router
 	Network         string                       // preferred network, unless a label names another
 	HostPorts       bool                         // connect to the ports that the host publishes
 	UnreadyLast     bool                         // routers without a ready object come after all other routers

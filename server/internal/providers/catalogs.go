@@ -31,7 +31,10 @@ func labelsPlan(
 			emit(items, refused, err)
 		})
 	}
-	return providerPlan{name: name, endpoint: endpoint, config: cfg, unreadyLast: labels.UnreadyLast, watch: watch}
+	return providerPlan{
+		name: name, endpoint: endpoint, config: cfg, watch: watch,
+		unreadyLast: labels.UnreadyLast, needsLabel: labels.NeedsLabel,
+	}
 }
 
 // byNamespace returns a provider called NAME-NAMESPACE for each namespace, or a single provider if there are none.
@@ -82,6 +85,7 @@ func consulCatalogPlans(cfg *config.Config) []providerPlan {
 		HiddenByDefault: !c.ExposedByDefault,
 		DefaultRule:     func(o provider.Object) (string, error) { return c.RuleOf(o.Base, o.Name, o.Labels) },
 		UnreadyLast:     cfg.HasTraefikDefaults(),
+		NeedsLabel:      needsLabel(cfg, "consulCatalog"),
 	}
 	return byNamespace("consulcatalog", c.Namespaces, func(name, namespace string) providerPlan {
 		options := consulOptions(c, namespace)
@@ -114,13 +118,14 @@ func consulOptions(c *config.ConsulCatalogProvider, namespace string) consul.Opt
 	return o
 }
 
-func nomadPlans(c *config.NomadProvider) []providerPlan {
+func nomadPlans(c *config.NomadProvider, needsLabel bool) []providerPlan {
 	if c == nil {
 		return nil
 	}
 	labels := provider.Options{
 		HiddenByDefault: !c.ExposedByDefault,
 		DefaultRule:     func(o provider.Object) (string, error) { return c.RuleOf(o.Base, o.Name, o.Labels) },
+		NeedsLabel:      needsLabel,
 	}
 	return byNamespace("nomad", c.Namespaces, func(name, namespace string) providerPlan {
 		options := nomadOptions(c, namespace)

@@ -15,10 +15,10 @@ import (
 	"github.com/weirlb/weir/server/internal/control"
 )
 
-func (m *Manager) dockerPlan(c *config.DockerProvider, unreadyLast bool) providerPlan {
+func (m *Manager) dockerPlan(c *config.DockerProvider, unreadyLast, needsLabel bool) providerPlan {
 	watch := func(ctx context.Context, emit emitFunc) {
 		joiner := provider.Joiner{Options: dockerLabels(c)}
-		joiner.UnreadyLast = unreadyLast
+		joiner.UnreadyLast, joiner.NeedsLabel = unreadyLast, needsLabel
 		convert := func(objects []provider.Object, err error) {
 			if err != nil && objects == nil {
 				emit(nil, nil, err)
@@ -44,7 +44,8 @@ func (m *Manager) dockerPlan(c *config.DockerProvider, unreadyLast bool) provide
 		}
 	}
 	return providerPlan{
-		name: "docker", endpoint: c.Endpoint, exact: true, config: c, unreadyLast: unreadyLast, watch: watch,
+		name: "docker", endpoint: c.Endpoint, exact: true, config: c, watch: watch,
+		unreadyLast: unreadyLast, needsLabel: needsLabel,
 	}
 }
 
@@ -139,7 +140,7 @@ func (m *Manager) retractContainers() {
 	}
 }
 
-func swarmPlan(c *config.SwarmProvider, unreadyLast bool) providerPlan {
+func swarmPlan(c *config.SwarmProvider, unreadyLast, needsLabel bool) providerPlan {
 	options := docker.Options{
 		Endpoint: c.Endpoint, Username: c.Username, Password: c.Password, TLS: providerTLS(c.TLS),
 		Timeout: time.Duration(c.HTTPClientTimeout), Once: !c.Watch,
@@ -147,7 +148,7 @@ func swarmPlan(c *config.SwarmProvider, unreadyLast bool) providerPlan {
 	labels := provider.Options{
 		HiddenByDefault: !c.ExposedByDefault, Network: c.Network, HostPorts: c.UseBindPortIP,
 		DefaultRule: func(o provider.Object) (string, error) { return c.RuleOf(o.Base, o.Labels) },
-		UnreadyLast: unreadyLast,
+		UnreadyLast: unreadyLast, NeedsLabel: needsLabel,
 	}
 	if c.Constraints != "" {
 		labels.Constraint, _ = provider.ParseConstraint(c.Constraints) // config has validated it

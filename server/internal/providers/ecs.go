@@ -13,9 +13,10 @@ import (
 	"github.com/weirlb/weir/internal/provider/ecs"
 )
 
-func ecsPlan(c *config.ECSProvider, unreadyLast bool) providerPlan {
+func ecsPlan(c *config.ECSProvider, unreadyLast, needsLabel bool) providerPlan {
 	labels := provider.Options{
 		UnreadyLast:     unreadyLast,
+		NeedsLabel:      needsLabel,
 		HiddenByDefault: !c.ExposedByDefault,
 		DefaultRule:     func(o provider.Object) (string, error) { return c.RuleOf(o.Base, o.Labels) },
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/weirlb/weir/internal/flavor"
 )
 
-func ecsPlan(c *config.ECSProvider, _ bool) providerPlan {
+func ecsPlan(c *config.ECSProvider, _, _ bool) providerPlan {
 	watch := func(_ context.Context, emit emitFunc) { emit(nil, nil, flavor.Missing("the AWS SDK")) }
 	return providerPlan{name: "ecs", config: c, watch: watch}
 }

@@ -42,7 +42,9 @@ type providerPlan struct {
 	fixedAddresses bool
 	// unreadyLast is provider.Options.UnreadyLast. A change restarts the provider, but its saved result stays valid.
 	unreadyLast bool
-	watch       func(context.Context, emitFunc) // emits results until the context ends
+	// needsLabel is provider.Options.NeedsLabel. A change has the same effect as for unreadyLast.
+	needsLabel bool
+	watch      func(context.Context, emitFunc) // emits results until the context ends
 }
 
 // plans returns the providers of a configuration.
@@ -52,9 +54,13 @@ func (m *Manager) plans(cfg *config.Config) []providerPlan {
 		return nil
 	}
 	traefik := cfg.HasTraefikDefaults()
-	docker := func(c *config.DockerProvider) providerPlan { return m.dockerPlan(c, traefik && !c.AllowEmptyServices) }
-	swarm := func(c *config.SwarmProvider) providerPlan { return swarmPlan(c, traefik && !c.AllowEmptyServices) }
-	ecs := func(c *config.ECSProvider) providerPlan { return ecsPlan(c, traefik) }
+	docker := func(c *config.DockerProvider) providerPlan {
+		return m.dockerPlan(c, traefik && !c.AllowEmptyServices, needsLabel(cfg, "docker"))
+	}
+	swarm := func(c *config.SwarmProvider) providerPlan {
+		return swarmPlan(c, traefik && !c.AllowEmptyServices, needsLabel(cfg, "swarm"))
+	}
+	ecs := func(c *config.ECSProvider) providerPlan { return ecsPlan(c, traefik, needsLabel(cfg, "ecs")) }
 	gateway := func(*config.KubernetesGatewayProvider) providerPlan { return gatewayPlan(cfg, m.mayListenOn) }
 	ingress := func(*config.KubernetesIngressProvider) providerPlan { return kubernetesIngressPlan(cfg) }
 	nginx := func(*config.KubernetesIngressNGINXProvider) providerPlan { return ingressNginxPlan(cfg) }
@@ -68,7 +74,7 @@ func (m *Manager) plans(cfg *config.Config) []providerPlan {
 		planIfSet(c.ZooKeeper, m.zooKeeperPlan),
 		m.consulPlans(cfg),
 		consulCatalogPlans(cfg),
-		nomadPlans(c.Nomad),
+		nomadPlans(c.Nomad, needsLabel(cfg, "nomad")),
 		planIfSet(c.ECS, ecs),
 		planIfSet(c.KubernetesGateway, gateway),
 		planIfSet(c.KubernetesIngress, ingress),
@@ -76,6 +82,12 @@ func (m *Manager) plans(cfg *config.Config) []providerPlan {
 		planIfSet(c.KubernetesCRD, kubernetesCRDPlan),
 		planIfSet(c.KubernetesService, services),
 	)
+}
+
+// needsLabel reports whether the provider with a key gives no router to an object without labels.
+func needsLabel(cfg *config.Config, key string) bool {
+	written, matters := cfg.UnlabeledRouters()[key]
+	return matters && !written
 }
 
 func planIfSet[T any](section *T, build func(*T) providerPlan) []providerPlan {
@@ -196,6 +208,7 @@ func (m *Manager) pending(now time.Time, timeout time.Duration) (names []string)
 type watcher struct {
 	config      any
 	unreadyLast bool
+	needsLabel  bool
 	since       time.Time
 	emitted     <-chan struct{} // closed after the first result or error
 	stop        func()
@@ -246,7 +259,8 @@ func closedBefore(c <-chan struct{}, deadline time.Time) bool {
 func (m *Manager) updateWatchers(plans []providerPlan) (started []string) {
 	for name, w := range m.watchers {
 		p := findPlan(plans, name)
-		if p == nil || p.unreadyLast != w.unreadyLast || !reflect.DeepEqual(p.config, w.config) {
+		if p == nil || p.unreadyLast != w.unreadyLast || p.needsLabel != w.needsLabel ||
+			!reflect.DeepEqual(p.config, w.config) {
 			w.stop()
 			delete(m.watchers, name)
 		}
@@ -274,7 +288,7 @@ func (m *Manager) startWatcher(p providerPlan) watcher {
 		defer close(ended)
 		m.run(ctx, p, sync.OnceFunc(func() { close(emitted) }))
 	})
-	return watcher{p.config, p.unreadyLast, time.Now(), emitted, func() { cancel(); <-ended }}
+	return watcher{p.config, p.unreadyLast, p.needsLabel, time.Now(), emitted, func() { cancel(); <-ended }}
 }
 
 // run runs a provider until ctx ends, and restarts it after a panic. It calls emitted after each result or error.

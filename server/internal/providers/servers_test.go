@@ -53,7 +53,7 @@ providers: { docker: {} }
 	member := node.New(loop, topo, "test")
 	r.Manager = New(loop, topo, member, cfg, "")
 	r.SetHost(r)
-	r.watchers["docker"] = watcher{config: cfg.Providers.Docker, unreadyLast: cfg.HasTraefikDefaults()} // keeps the real provider from starting
+	r.watchers["docker"] = watcher{config: cfg.Providers.Docker, unreadyLast: cfg.HasTraefikDefaults(), needsLabel: true} // keeps the real provider from starting
 	r.must(topo.Open(topology.Options{
 		Limits: system.Limits{Loops: 1, Connections: 1000, UpstreamConns: 1000, Flows: 1000}, ACME: acme.New(acme.Options{Log: loop.Log}),
 		Offload: kernel.New(loop, topo, member, "unused"), Provided: r.Servers, SetLog: func(plan.Log) {}, SetAdminAccess: func(*plan.Plan) {},
