@@ -145,10 +145,11 @@ func (g *generator) compareRequests(count int) {
 				secure = &tls.Config{ServerName: name, InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.X25519}}
 				secure.NextProtos = []string{"http/1.1"}[:g.random.IntN(2)]
 			}
-			want := g.send(from, fmt.Sprint(originalIP, ":", firstPort+i), secure, text)
+			original := func(text string) string { return g.send(from, fmt.Sprint(originalIP, ":", firstPort+i), secure, text) }
+			want := original(text)
 			got := g.send(from, fmt.Sprint(translationIP, ":", firstPort+i), secure, text)
 			forwarded += strings.Count(want, " from ")
-			if got != want {
+			if got != want && !restrictsOtherReading(text, got, original) {
 				g.Errorf("%s\n%q from %s with the server name %q:\ngot  %s\nwant %s", site, text, from, name, got, want)
 				break
 			}
@@ -158,6 +159,20 @@ func (g *generator) compareRequests(count int) {
 	if forwarded < len(g.sites)*count/4 {
 		g.Errorf("%d requests reached a server, want at least a quarter", forwarded)
 	}
+}
+
+// readings has what servers read in the ambiguous paths of the clients.
+var readings = map[string]string{
+	"//admin": "/admin", "/%61": "/a", "/%62/c.%6As": "/b/c.js", "/c/../a": "/a", "/bucket/a//b": "/bucket/a/b",
+}
+
+// restrictsOtherReading reports whether weir has responded to an ambiguous path as the original refuses the path that
+// servers read in it. Unlike the original, weir lets no spelling pass a restriction.
+func restrictsOtherReading(request, response string, original func(request string) string) bool {
+	path, _, _ := strings.Cut(strings.Fields(request)[1], "?")
+	reading, ambiguous := readings[path]
+	forwarded := strings.Contains(response, " from ")
+	return ambiguous && !forwarded && response == original(strings.Replace(request, path, reading, 1))
 }
 
 // avoidDocumentedDifferences changes the requests that weir refuses on purpose.

@@ -79,7 +79,7 @@ func (o origin) splitsSegment(in *route.Request, base, rest []byte) bool {
 	}
 	r := o.match(in, slices.Concat(removed, slash, rest))
 	if r == nil || o.route.Precedes(r) {
-		return o.route.ExcludesPaths()
+		return o.route.ExcludesPaths() && (r == nil || !o.route.Covers(r))
 	}
 	if !o.route.Covers(r) {
 		return true

@@ -23,8 +23,8 @@ type Reading[T any] struct {
 // Select keeps the spelling of a path from bypassing a restriction. matched is the route that Match has returned.
 //
 // If a reading of the path selects a route with a guard that matched lacks, the route with the higher precedence serves
-// the request. others are the remaining routes whose guards the request must pass too. If the rule of matched excludes a
-// reading by a negation, the route of that reading serves the request.
+// the request. others are the remaining routes whose guards the request must pass too. It is an error if the rule of
+// matched has a negation, and a reading selects no route.
 func (t *Table[T]) Select(req *Request, matched *Route[T]) (serving Reading[T], others []Reading[T], err error) {
 	serving = Reading[T]{req.Path, matched}
 	if !IsAmbiguous(req.Path) || !t.Restricts(matched) {
@@ -35,15 +35,14 @@ func (t *Table[T]) Select(req *Request, matched *Route[T]) (serving Reading[T], 
 	complete := EveryReading(req.Path, func(path []byte) bool {
 		req.Path = path
 		r, ok := t.Match(req)
-		excluded := (!ok || matched.Precedes(r)) && matched.ExcludesPaths()
-		if !ok && excluded {
+		if !ok && matched.ExcludesPaths() {
 			err = errExcluded
 		}
 		if !ok || slices.ContainsFunc(all, func(known Reading[T]) bool { return known.Route == r }) {
 			return true
 		}
 		all = append(all, Reading[T]{path, r})
-		if (excluded && serving.Route == matched) || (r.Precedes(serving.Route) && !matched.Covers(r)) {
+		if r.Precedes(serving.Route) && !matched.Covers(r) {
 			serving = Reading[T]{path, r}
 		}
 		return true
