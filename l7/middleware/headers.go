@@ -36,9 +36,6 @@ type CORSOptions struct {
 	Expose        []string // response fields that scripts may read
 	MaxAge        int      // seconds that browsers may cache a preflight response; 0 = the field is not sent
 	Vary          bool     // always send Vary: Origin
-
-	// Deprecated: KeepWildcard has no effect.
-	KeepWildcard bool
 }
 
 // SecurityHeaderOptions configure allowed hosts and security-related response headers.

@@ -9157,7 +9157,6 @@ func _(x *github_com_weirlb_weir_l7.CORSOptions) { var _ []*regexp.Regexp = x.Or
 func _(x *github_com_weirlb_weir_l7.CORSOptions) { var _ []string = x.Expose }
 func _(x *github_com_weirlb_weir_l7.CORSOptions) { var _ int = x.MaxAge }
 func _(x *github_com_weirlb_weir_l7.CORSOptions) { var _ bool = x.Vary }
-func _(x *github_com_weirlb_weir_l7.CORSOptions) { var _ bool = x.KeepWildcard }
 func _(x *github_com_weirlb_weir_l7.CORSOptions) *github_com_weirlb_weir_l7_middleware.CORSOptions {
 	return x
 }
@@ -11844,7 +11843,6 @@ func _(x *github_com_weirlb_weir_l7_middleware.CORSOptions) { var _ []*regexp.Re
 func _(x *github_com_weirlb_weir_l7_middleware.CORSOptions) { var _ []string = x.Expose }
 func _(x *github_com_weirlb_weir_l7_middleware.CORSOptions) { var _ int = x.MaxAge }
 func _(x *github_com_weirlb_weir_l7_middleware.CORSOptions) { var _ bool = x.Vary }
-func _(x *github_com_weirlb_weir_l7_middleware.CORSOptions) { var _ bool = x.KeepWildcard }
 func _() {
 	var _ func(name string, o github_com_weirlb_weir_l7_middleware.CircuitBreakerOptions, loops int, log *log_slog.Logger, now time.Time) (*github_com_weirlb_weir_l7_exchange.Middleware, error) = github_com_weirlb_weir_l7_middleware.CircuitBreaker
 }
