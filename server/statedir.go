@@ -36,6 +36,8 @@ func (o *Options) historyOptions() instance.Options {
 		Root:     cmp.Or(named, statefile.Dir(os.Getenv)),
 		Named:    named != "",
 		Upgrade:  o.predecessor != nil,
+
+		HistoryFile: history.FileName,
 	}
 }
 
@@ -71,7 +73,8 @@ func (o *Options) openHistory(files *config.Config) {
 	})
 	statefile.RemoveLeftovers(o.historyDir.Dir)
 	o.history = history.Open(filepath.Join(o.historyDir.Dir, history.FileName), o.Log.Logger)
-	if options.Named && options.Upgrade { // release 0.6.0 saves an override there, whichever instance it is
+	// Release 0.6.0 saves an override there, whichever instance it is. Root may start with the files of the service's user.
+	if options.Named && (options.Upgrade || options.FirstHistoryIsForeign()) {
 		o.history.Inherit(filepath.Join(options.Root, history.FileName), files)
 	}
 }

@@ -5,10 +5,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
+	"syscall"
 )
 
 const (
-	historiesDirectory = "histories"
+	historiesPrefix = "histories-"
 	// firstHistory describes the history that is directly in the state directory, where all releases look for it.
 	firstHistory = "first"
 )
@@ -64,7 +66,7 @@ func (o Options) chooseHistory(belongs func(dir string) bool) *directory {
 		}
 	}
 	for n := 1; ; n++ {
-		d := readDirectory(filepath.Join(o.Root, historiesDirectory, fmt.Sprint(o.hash(), "-", n)))
+		d := readDirectory(filepath.Join(o.ownHistories(), fmt.Sprint(o.hash(), "-", n)))
 		if d.owner.Format == 0 && d.acquire(false) {
 			return d
 		}
@@ -73,18 +75,45 @@ func (o Options) chooseHistory(belongs func(dir string) bool) *directory {
 
 // histories returns the directories that the instance may use, the most similar first.
 func (o Options) histories() (all []*directory) {
-	parent := filepath.Join(o.Root, historiesDirectory)
+	parent := o.ownHistories()
 	entries, _ := os.ReadDir(parent) // often missing
 	for _, e := range entries {
 		if d := readDirectory(filepath.Join(parent, e.Name())); e.Name() != firstHistory && d.owner.Format != 0 {
 			all = append(all, d)
 		}
 	}
-	if o.Named { // as in choose
+	if o.Named && !o.FirstHistoryIsForeign() { // as in choose
 		all = append(all, readDirectory(filepath.Join(parent, firstHistory)))
 	}
 	o.sortBySimilarity(all)
 	return all
+}
+
+// ownHistories returns the directory with the histories of this process's user. Users cannot read each other's files, and
+// a history can make weir run programs, so root must not find one that the owner of its default directory has placed.
+func (o Options) ownHistories() string {
+	entries, _ := os.ReadDir(o.Root) // often missing
+	for _, e := range entries {
+		if path := filepath.Join(o.Root, e.Name()); strings.HasPrefix(e.Name(), historiesPrefix) && !isForeign(path) {
+			return path // its name can have another user's number after a chown
+		}
+	}
+	path := filepath.Join(o.Root, fmt.Sprint(historiesPrefix, os.Geteuid()))
+	for !o.Named && isForeign(path) { // a named directory may be on a file system that does not keep owners
+		path += "-new"
+	}
+	return path
+}
+
+// FirstHistoryIsForeign reports whether the history directly in the state directory belongs to another user.
+func (o Options) FirstHistoryIsForeign() bool {
+	return isForeign(filepath.Join(o.Root, o.HistoryFile))
+}
+
+// isForeign reports whether a file exists, and belongs to another user.
+func isForeign(path string) bool {
+	info, err := os.Lstat(path)
+	return err == nil && int(info.Sys().(*syscall.Stat_t).Uid) != os.Geteuid()
 }
 
 func (o Options) historyDir(d *directory) string {

@@ -32,6 +32,8 @@ type Options struct {
 
 	Settings  *plan.Cluster // nil without a cluster
 	NamedFile bool          // the user has chosen Settings.StateFile
+
+	HistoryFile string // name of a history within its directory
 }
 
 // Files are the locations of an instance's state.
