@@ -153,7 +153,7 @@ func (s *Server) identify(r *http.Request, needed right) (user, *refusal) {
 const (
 	hintToken  = "log in with a token that has the role full (admin.tokens)"
 	hintLocal  = "connect as root or as weir's user (sudo), use a Unix socket (admin.address), or " + hintToken
-	hintRemote = "other hosts get only the probes and /metrics: connect on weir's host, or " + hintToken
+	hintRemote = "other hosts get only the probes and /metrics: connect on weir's host, or log in with a token (admin.tokens)"
 )
 
 // limit reduces the permissions of an unprivileged client without a login.

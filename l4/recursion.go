@@ -18,7 +18,7 @@ import (
 // clients, those from the Internet get REFUSED in place of a recursive response. Only the response shows whether the
 // server has answered from its own zones, so queries pass unchanged.
 
-var errRecursion = cause("the client is outside the private and directly connected networks, so it gets no DNS recursion",
+var errRecursion = cause("the client has a public address and no allow list admits it, so it gets no DNS recursion",
 	"list your clients in --allow, allow or an ipAllowList")
 
 // isOutsider reports whether a client is in neither a private nor a directly connected network. A public IPv4 network

@@ -12,6 +12,6 @@ func recursionHints(cfg *config.Config) []string {
 	if len(names) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("clients outside private and directly connected networks get no DNS recursion, and no "+
+	return []string{fmt.Sprintf("clients from the Internet get no DNS recursion, and no "+
 		"kernel forwarding, at %s; if they need either, list them in allow or an ipAllowList", firstOf(names, maxShown))}
 }

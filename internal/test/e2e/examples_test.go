@@ -50,7 +50,11 @@ func TestExamplesAreValid(t *testing.T) {
 		cmd := exec.Command(weirtest.Binary(t), strings.Fields(command[1])...)
 		cmd.Env = append(cmd.Environ(), "PGPASSWORD=from compose.yaml")
 		cmd.Dir = dir
-		if got := resultOf(t, cmd); got.code != 0 || got.stderr != "" {
+		want := "^$"
+		if name == "dns" || name == "srv" { // they serve everyone, and rely on the default for recursion
+			want = "^hint: clients from the Internet get no DNS recursion.*\n$"
+		}
+		if got := resultOf(t, cmd); got.code != 0 || !regexp.MustCompile(want).MatchString(got.stderr) {
 			t.Errorf("%s: weir check exits with %d:\n%s", name, got.code, got.stderr)
 		}
 	}
