@@ -97,7 +97,7 @@ func check(cmd *cobra.Command, l config.Loader, o checkOptions) error {
 	}
 	if r.OK {
 		r.Hints = slices.Concat(keyHints(cfg), metricsHints(cfg), serverHints(cfg), recursionHints(cfg),
-			providerHints(cfg), unreadHints(cmd, l), endingHints(l))
+			providerHints(cfg), pathHints(cfg), unreadHints(cmd, l), endingHints(l))
 	}
 	if o.host && r.OK {
 		r.Host = append(server.CheckHost(cfg), server.CheckServiceFiles(cfg, l)...)

@@ -17,17 +17,23 @@ type Guard struct {
 	Name string
 	// Middlewares apply the restriction to a request of another router. Without them, such a request is refused.
 	Middlewares []*Middleware
+	ByPath      bool // it decides by the path
+	Redirects   bool // it sends clients to another path, so it does not apply to a path that a middleware has made
 }
 
-// reading is a path with the router that it selects.
-type reading = route.Reading[*Router]
+// debt is a list of guards that a request has yet to pass, with the path that they are to see.
+type debt struct {
+	path   []byte
+	guards []Guard
+	again  bool // the request's own router has these guards, but they have seen another path
+}
 
 // pathChecks is what addGuards needs. It is empty for most requests.
 type pathChecks struct {
-	owed    []reading // routers whose guards the request has yet to pass
-	origins []origin  // matches after which middlewares may have rewritten the path
-	text    []byte    // holds the hosts and paths of origins
-	spelled []byte    // the client's path, while the middlewares see the reading in shown
+	owed    []debt
+	origins []origin // matches after which middlewares may have rewritten the path
+	text    []byte   // holds the hosts and paths of origins
+	spelled []byte   // the client's path, while the middlewares see the reading in shown
 	shown   []byte
 
 	rewritten   bool // a built-in middleware has rewritten the path
@@ -60,7 +66,7 @@ func (x *Exchange) selectRouter(table *Table, matched *route.Route[*Router]) (*R
 		return matched.Value, err
 	}
 	for _, o := range others {
-		p.owed = append(p.owed, reading{Path: bytes.Clone(o.Path), Route: o.Route})
+		p.owed = append(p.owed, debt{path: bytes.Clone(o.Path), guards: o.Route.Value.Guards})
 	}
 	router := serving.Route.Value
 	if router.IgnoresPath || len(router.Middlewares) == 0 || !table.Restricts(matched) {
@@ -114,12 +120,12 @@ func (x *Exchange) insert(middlewares ...*Middleware) bool {
 
 // foreignGuards returns the middlewares of the guards that r lacks. Each guard sees the path that has selected its
 // router.
-func (r *Router) foreignGuards(owed []reading) (all []*Middleware) {
+func (r *Router) foreignGuards(owed []debt) (all []*Middleware) {
 	passed := slices.Clip(r.Guards)
 	for _, o := range owed {
-		all = append(all, showPath(o.Path))
-		for _, g := range o.Route.Value.Guards {
-			if hasGuard(passed, g.Name) {
+		all = append(all, showPath(o.path))
+		for _, g := range o.guards {
+			if !o.again && hasGuard(passed, g.Name) {
 				continue
 			}
 			if len(g.Middlewares) == 0 {

@@ -48,16 +48,30 @@ func (x *Exchange) checkRewritten(o origin, path []byte) error {
 	if p.rewritten {
 		base = path[:max(len(path)-p.clientBytes, 1)]
 	}
-	if o.splitsSegment(in, base, path[len(base):]) {
-		return errForeignGuard
+	if whole := o.withoutSplit(base, path[len(base):]); whole != nil {
+		if o.isRestricted(in, whole) {
+			return errForeignGuard
+		}
+		byPath := slices.DeleteFunc(slices.Clone(o.route.Value.Guards), func(g Guard) bool {
+			return !g.ByPath || g.Redirects || len(g.Middlewares) == 0 // the others have seen the rewritten path
+		})
+		if len(byPath) > 0 {
+			p.owed = append(p.owed, debt{path: whole, guards: byPath, again: true})
+		}
 	}
+	if len(base) < len(path) && path[len(base)] == '/' {
+		base = path[:len(base)+1]
+	}
+	lacks := func(g Guard) bool { return !g.Redirects && !hasGuard(x.router.Guards, g.Name) }
 	if !route.EveryReading(path, func(read []byte) bool {
-		if r := o.match(in, read); r != nil && x.router.lacksGuardOf(r) && x.reaches(o, in, r, base, path) {
-			p.owed = append(p.owed, reading{Path: bytes.Clone(read), Route: r})
+		r := o.match(in, read)
+		if r != nil && slices.ContainsFunc(r.Value.Guards, lacks) && x.reaches(o, in, r, base, path) {
+			guards := slices.DeleteFunc(slices.Clone(r.Value.Guards), func(g Guard) bool { return g.Redirects })
+			p.owed = append(p.owed, debt{path: bytes.Clone(read), guards: guards})
 		}
 		return true
 	}) {
-		return errForeignGuard
+		return route.ErrManyReadings
 	}
 	return nil
 }
@@ -69,15 +83,20 @@ func (o origin) match(in *route.Request, path []byte) *route.Route[*Router] {
 	return r
 }
 
-// splitsSegment reports whether a rewrite has made a restricted path by cutting inside a segment. Without /app, /appadmin
-// is the same as /app/admin, which may have its own router.
-func (o origin) splitsSegment(in *route.Request, base, rest []byte) bool {
+// withoutSplit returns the usual spelling of a path that a rewrite has cut inside a segment, or else nil. Without /app,
+// /appadmin is the same as /app/admin.
+func (o origin) withoutSplit(base, rest []byte) []byte {
 	removed, kept := bytes.CutSuffix(o.path, rest)
 	slash := []byte("/")
 	if !kept || len(rest) == 0 || rest[0] == '/' || !bytes.HasSuffix(base, slash) || bytes.HasSuffix(removed, slash) {
-		return false
+		return nil
 	}
-	r := o.match(in, slices.Concat(removed, slash, rest))
+	return slices.Concat(removed, slash, rest)
+}
+
+// isRestricted reports whether a more specific route restricts a path, or the rule of o excludes it.
+func (o origin) isRestricted(in *route.Request, path []byte) bool {
+	r := o.match(in, path)
 	if r == nil || o.route.Precedes(r) {
 		return o.route.ExcludesPaths() && (r == nil || !o.route.Covers(r))
 	}
@@ -100,19 +119,15 @@ func (x *Exchange) reaches(o origin, in *route.Request, r *route.Route[*Router],
 	if r == around {
 		return false
 	}
-	protected := r.Value
-	if protected.Serverless && around != nil { // it hides a part of another router's servers
-		protected = around.Value
+	protected := r
+	if r.Value.Serverless {
+		protected = around // r hides a part of that router's servers. Without such a router, these can be any.
 	}
-	if !x.router.Service.sharesServer(protected.Service) {
+	if protected != nil && !x.router.Service.sharesServer(protected.Value.Service) {
 		return false
 	}
 	named, kept := bytes.CutSuffix(path, o.path[o.table.LiteralPrefix(o.route, o.path):])
 	return !kept || len(named) <= len(base) || o.match(in, named) != r
-}
-
-func (r *Router) lacksGuardOf(other *route.Route[*Router]) bool {
-	return slices.ContainsFunc(other.Guards, func(name string) bool { return !hasGuard(r.Guards, name) })
 }
 
 // sharesServer reports whether two services can send a path to the same place. Either may be nil.

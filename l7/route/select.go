@@ -23,8 +23,8 @@ type Reading[T any] struct {
 // Select keeps the spelling of a path from bypassing a restriction. matched is the route that Match has returned.
 //
 // If a reading of the path selects a route with a guard that matched lacks, the route with the higher precedence serves
-// the request. others are the remaining routes whose guards the request must pass too. It is an error if the rule of
-// matched has a negation, and a reading selects no route.
+// the request. others are the remaining routes whose guards the request must pass too. A reading that the rule of
+// matched excludes by a negation must have a route, which serves the request unless RawPath is set.
 func (t *Table[T]) Select(req *Request, matched *Route[T]) (serving Reading[T], others []Reading[T], err error) {
 	serving = Reading[T]{req.Path, matched}
 	if !IsAmbiguous(req.Path) || !t.Restricts(matched) {
@@ -32,17 +32,24 @@ func (t *Table[T]) Select(req *Request, matched *Route[T]) (serving Reading[T], 
 	}
 	all := []Reading[T]{serving}
 	defer func() { req.Path = all[0].Path }()
+	// A rule that names a path such as /group%2Fproject makes an exception from broader routes for that spelling.
+	named := IsAmbiguous(req.Path[:t.LiteralPrefix(matched, req.Path)]) && !HasDotSegment(req.Path)
 	complete := EveryReading(req.Path, func(path []byte) bool {
 		req.Path = path
 		r, ok := t.Match(req)
-		if !ok && matched.ExcludesPaths() {
+		broader := !ok || matched.Precedes(r)
+		if broader && named {
+			return true
+		}
+		excluded := broader && matched.ExcludesPaths()
+		if excluded && !ok {
 			err = errExcluded
 		}
 		if !ok || slices.ContainsFunc(all, func(known Reading[T]) bool { return known.Route == r }) {
 			return true
 		}
 		all = append(all, Reading[T]{path, r})
-		if r.Precedes(serving.Route) && !matched.Covers(r) {
+		if (excluded && !req.RawPath && serving.Route == matched) || (r.Precedes(serving.Route) && !matched.Covers(r)) {
 			serving = Reading[T]{path, r}
 		}
 		return true

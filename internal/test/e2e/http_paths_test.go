@@ -56,6 +56,9 @@ http:
     health: { replacePath: { path: /admin/health } }
     share: { replacePathRegex: { regex: "^/share/?(.*)", replacement: "/admin/shared/$1" } }
     unwrap: { rules: { request: [ { when: [ { value: "{path}", regex: "^/wrapped(.*)" } ], rewrite: "/{1}" } ] } }
+    block: { blockPath: { regex: ["^/app/admin"] } }
+    ui: { addPrefix: { prefix: /ui } }
+    hide-ui: { redirectRegex: { regex: "^(http://[^/]+)/(ui|docs)/(.*)", replacement: "$1/$3" } }
     deny: { rules: { request: [ { when: [ { value: "{path}", prefix: /private/ } ], status: 403 } ] } }
     styles-only: { rules: { request: [ { when: [ { value: "{path}", regex: '\.css$' } ], last: true }, { status: 403 } ] } }
   services:
@@ -100,7 +103,10 @@ func TestAmbiguousPaths(t *testing.T) {
     staff:   { rule: "Host('staff')", service: app, middlewares: [either] }
     styles:  { rule: "Host('staff') && PathRegexp('[.]css$')", service: other }
     public:  { rule: "Host('staff') && PathPrefix('/public/')", service: app, middlewares: [nobody-abroad] }
+    project: { rule: "Host('staff') && PathPrefix('/projects/group%2Fopen/')", service: app }
     most:    { rule: "Host('most') && !PathPrefix('/admin/')", service: app }
+    front:   { rule: "Host('split') && !PathPrefix('/admin/')", service: app, entryPoints: [web, kept] }
+    rest:    { rule: "Host('split')", service: other }
     rules:   { rule: "Host('rules')", service: app, middlewares: [deny] }
     only:    { rule: "Host('only')", service: app, middlewares: [styles-only] }
     parent:  { rule: "Host('nested')" }
@@ -121,7 +127,9 @@ func TestAmbiguousPaths(t *testing.T) {
 		"staff": {
 			{"/secret;.css", "", "401"}, {"/secret;.css", adasPassword, "other /secret;.css"}, {"/a%2Fb.css", "", "other /a%2Fb.css"},
 			{"/public%2Fx", "", "401"}, {"/public%2Fx", adasPassword, ""}, {"/public/a%2Fb", "", ""},
+			{"/projects/group%2Fopen/files/a%2Fb", "", ""}, {"/projects/group%2Fclosed/files", "", "401"},
 		},
+		"split":  {{"/admin%2Fx", "", "other /admin%2Fx"}},
 		"most":   {{"/admin%2Fx", "", "400"}, {"/a%2Fadmin/x", "", ""}},
 		"rules":  {{"/private%2Fx", "", "403"}, {"/private;a/x", "", "403"}, {"/a%2Fprivate/x", "", ""}},
 		"only":   {{"/secret;.css", "", "403"}, {"/a%2Fb.css", "", ""}},
@@ -147,6 +155,11 @@ func TestRewrittenPaths(t *testing.T) {
     all:     { rule: "Host('doors')", service: app, middlewares: [login] }
     home:    { rule: "Host('doors') && Path('/')", service: other }
     door:    { rule: "Host('doors') && PathPrefix('/app')", service: app, middlewares: [strip] }
+    blocked: { rule: "Host('blocked') && PathPrefix('/app')", service: app, middlewares: [block, strip] }
+    denied:  { rule: "Host('blocked') && PathPrefix('/hidden')", service: noop@internal }
+    docs:    { rule: "Host('blocked') && PathPrefix('/docs')", service: noop@internal, middlewares: [hide-ui] }
+    ui:      { rule: "Host('ui')", service: app, middlewares: [ui] }
+    no-ui:   { rule: "Host('ui') && PathPrefix('/ui/')", service: app, middlewares: [hide-ui, login] }
     old:     { rule: "Host('moved') && PathPrefix('/admin')", service: app, middlewares: [login] }
     new:     { rule: "Host('moved') && PathPrefix('/app')", service: app, middlewares: [strip, version] }`)
 	checkPaths(t, entrypoints, map[string][]pathCase{
@@ -164,6 +177,11 @@ func TestRewrittenPaths(t *testing.T) {
 		},
 		"most":  {{"/appadmin/x", "", "400"}, {"/app/admin%2Fx", "", "400"}, {"/apps", "", "app /s"}},
 		"doors": {{"/app/x", "", "app /x"}, {"/app", "", "app /"}},
+		"blocked": {
+			{"/app/admin", "", "403"}, {"/appadmin", "", "403"}, {"/apps", "", "app /s"}, {"/app/hidden", "", "400"},
+			{"/app/docs/x", "", "app /docs/x"},
+		},
+		"ui":    {{"/x", "", "app /ui/x"}},
 		"moved": {{"/app/admin", "", "app /v2/admin"}},
 	})
 }

@@ -173,6 +173,15 @@ func (p Spec) Restricts() bool {
 	return !harmless
 }
 
+// OnlyRedirects reports whether the middleware sends clients to another path, and does not otherwise restrict them.
+func (p Spec) OnlyRedirects() bool {
+	if r := p.Config.Rules; r != nil {
+		return slices.ContainsFunc(r.Request, func(r config.RequestRule) bool { return r.Redirect != "" }) &&
+			!slices.ContainsFunc(r.Request, func(r config.RequestRule) bool { return r.Status >= 400 || len(r.Set) > 0 })
+	}
+	return p.Config.RedirectRegex != nil
+}
+
 // Rewrites reports whether the middleware may change the request's path or router. Plugins do not count.
 func (p Spec) Rewrites() bool {
 	c := &p.Config

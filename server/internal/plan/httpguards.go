@@ -2,6 +2,8 @@ package plan
 
 import "slices"
 
+const noop = "noop@internal"
+
 // Guard is one way in which an HTTP route restricts access. Equal names mean equal restrictions.
 type Guard struct {
 	Name string
@@ -9,6 +11,8 @@ type Guard struct {
 	// empty if that is impossible.
 	First, End int
 	Serverless bool // the route responds with an error itself, or has restricted child routers
+	ByPath     bool // see exchange.Guard
+	Redirects  bool // likewise
 }
 
 // Guards are the restrictions of a route.
@@ -27,7 +31,7 @@ func (p *Plan) GuardsOf(r HTTPRoute) (all Guards) {
 	rewritten := false
 	for i := 0; i < len(r.Middlewares); {
 		m := p.HTTP.Middlewares[r.Middlewares[i]]
-		g := Guard{Name: "middleware " + r.Middlewares[i], First: i, End: i + 1}
+		g := Guard{Name: "middleware " + r.Middlewares[i], First: i, End: i + 1, Redirects: m.OnlyRedirects()}
 		if m.Config.AnyOf != nil {
 			g.End = min(g.End+len(m.Config.AnyOf.Middlewares), len(r.Middlewares))
 		}
@@ -35,6 +39,7 @@ func (p *Plan) GuardsOf(r HTTPRoute) (all Guards) {
 		for ; i < g.End; i++ {
 			member := p.HTTP.Middlewares[r.Middlewares[i]]
 			rewritten = rewritten || member.Rewrites()
+			g.ByPath = g.ByPath || !member.IgnoresPath()
 			needsRewrite = needsRewrite || (rewritten && !member.IgnoresPath())
 		}
 		if needsRewrite {
@@ -51,7 +56,9 @@ func (p *Plan) GuardsOf(r HTTPRoute) (all Guards) {
 	own := len(all)
 	switch {
 	case service == unavailable || p.HTTP.Services[service].refuses():
-		all = append(all, Guard{Name: "service " + service, Serverless: true})
+		// The service of a router that redirects is only a placeholder.
+		redirects := slices.ContainsFunc(all, func(g Guard) bool { return g.Redirects })
+		all = append(all, Guard{Name: "service " + service, Serverless: true, Redirects: redirects && service == noop})
 	case slices.ContainsFunc(r.Children, func(child HTTPRoute) bool { return len(p.GuardsOf(child)) > own }):
 		all = append(all, Guard{Name: "children of " + r.Router, Serverless: true})
 	}

@@ -202,7 +202,9 @@ func (a *applier) httpRoutes(routes []plan.HTTPRoute) (all []*route.Route[*excha
 		}
 		guards := a.to.GuardsOf(at)
 		for _, g := range guards {
-			r.Guards = append(r.Guards, exchange.Guard{Name: g.Name, Middlewares: r.Middlewares[g.First:g.End]})
+			r.Guards = append(r.Guards, exchange.Guard{
+				Name: g.Name, Middlewares: r.Middlewares[g.First:g.End], ByPath: g.ByPath, Redirects: g.Redirects,
+			})
 			r.Serverless = r.Serverless || g.Serverless
 		}
 		if len(at.Children) > 0 {
