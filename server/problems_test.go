@@ -67,7 +67,7 @@ func TestProblemsOfDatabase(t *testing.T) {
 	r.awaitProblems("critical primary-conflict service app (tcp)")
 	r.eventually(func() bool {
 		return slices.ContainsFunc(r.status.Findings().Problems, func(f admin.Finding) bool {
-			return strings.HasPrefix(f.Reason, "clients use "+b.addr+"; fenced server "+a.addr) && strings.HasPrefix(f.Hint, "rebuild")
+			return strings.HasPrefix(f.Reason, "clients use "+b.addr+"; fenced server "+a.addr) && strings.Contains(f.Hint, "back it up")
 		})
 	}, "the problem says where clients go")
 }

@@ -325,7 +325,7 @@ func (p *Election) verdict(addr netip.AddrPort, now time.Time) error {
 
 // conflict returns an error that needs the attention of an operator.
 func conflict(format string, args ...any) error {
-	const remedy = "; make the wrong server a replica, or choose the right one with weir primary"
+	const remedy = "; compare the servers' data, and choose the right one with weir primary"
 	return &failure.RoleError{Reason: fmt.Sprintf(format, args...) + remedy, Conflict: true}
 }
 

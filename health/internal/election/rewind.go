@@ -63,7 +63,7 @@ func (p *Election) divergenceFault(s *peer) string {
 	if d.Rewound || d.StandbyPosition == 0 || s.Position != d.StandbyPosition {
 		return ""
 	}
-	return "it has changes that the primary has lost, and must be rebuilt"
+	return "it has changes that the primary has lost; save them before it is rebuilt"
 }
 
 // recordRewind records the proof that the primary has lost changes.

@@ -232,7 +232,7 @@ var refusals = map[eligibility.Verdict]string{
 	eligibility.LostData:     "has other data than the service: its data directory is empty, replaced or from an older backup",
 	eligibility.Outside:      "accepts writes, but is not a member of the service's cluster",
 	eligibility.Minority:     "cannot commit, because it cannot reach a majority of its group",
-	eligibility.Split:        "is in one of two separate clusters with the same UUID; restart the wrong servers without bootstrapping",
+	eligibility.Split:        "is in one of two separate clusters with the same UUID; back up the wrong servers, and restart them without bootstrapping",
 	eligibility.Blocked:      "is blocked by a state transfer or a backup lock, so a synced server is used",
 }
 

@@ -44,6 +44,7 @@ type Standing struct {
 	Feeds        bool // MariaDB, PostgreSQL, Redis: replicas are connected to it
 	MultiPrimary bool // MySQL: member of a group in multi-primary mode
 	Everywhere   bool // Galera: every node accepts writes, so it has both roles
+	Sharded      bool // Redis: node of a Redis Cluster, whose other masters may have other keys
 
 	Fault   *failure.RoleError // why it must not be used, whatever its role is
 	Warning string             // for the operator

@@ -20,6 +20,7 @@ type RoleError struct {
 	Stopping bool // the reason is a shutdown or a start, and says nothing against the role
 	Responds bool // the stopping or read-only server has given the reason just now
 	Conflict bool // the server claims to be the primary, and an operator has to correct that
+	Sharded  bool // the conflict is between masters of a Redis Cluster, which may each have a part of the data
 	Refused  bool // the server has closed its port since it gave the reason
 	Standby  Role // the role of a healthy server that only lacks the wanted role
 }

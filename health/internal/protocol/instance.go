@@ -32,6 +32,7 @@ func addRedisInstance(st *election.Standing, d dialog) error {
 	}
 	fields := redisFields(a.rows[0][0])
 	st.Run = election.Fingerprint(strings.Trim(fields["run_id"], "0"))
+	st.Sharded = fields["redis_mode"] == "cluster" || fields["server_mode"] == "cluster" // the latter is Valkey's
 	if st.Parent != 0 && !st.PromotedLive {
 		st.Started = startTime(fields["uptime_in_seconds"])
 	}

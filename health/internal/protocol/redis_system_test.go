@@ -3,11 +3,16 @@
 package protocol
 
 import (
+	"errors"
 	"io"
 	"net"
+	"net/netip"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/weirlb/weir/health/internal/failure"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
@@ -71,4 +76,24 @@ func portOf(t *testing.T, addr string) string {
 		t.Fatal(err)
 	}
 	return port
+}
+
+func TestShardsOfRedisClusterAreNoRivals(t *testing.T) {
+	t.Parallel()
+	shard := func() string {
+		args := []string{"--cluster-enabled", "yes", "--cluster-port", strconv.Itoa(weirtest.FreePort(t))}
+		return weirtest.Redis(t, weirtest.RedisOptions{Args: args}).Addr
+	}
+	first, second := shard(), shard()
+	p := newProber(t, "redis", Params{Role: RoleCheck{Want: failure.Primary}}).(roleProber)
+	follow := func(addr string) { t.Cleanup(p.Follow(netip.MustParseAddrPort(addr), func() {})) }
+	follow(first)
+	check(t, probe(t, p, first), "")
+	follow(second)
+	weirtest.Eventually(t, time.Minute, func() bool {
+		_ = probe(t, p, first) // the election needs current results of all servers
+		role, ok := errors.AsType[*failure.RoleError](probe(t, p, second))
+		return ok && role.Conflict && role.Sharded && strings.Contains(role.Reason, "Redis Cluster")
+	}, "the second master is reported as a shard")
+	check(t, probe(t, p, first), "")
 }

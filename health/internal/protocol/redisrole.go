@@ -126,6 +126,17 @@ func (p redisLogin) standing(d dialog) (election.Standing, error) {
 	return st, err
 }
 
+// asShardConflict rewords a conflict for a node of a Redis Cluster, where several masters are normal.
+func asShardConflict(err error) error {
+	role, ok := errors.AsType[*failure.RoleError](err)
+	if !ok || !role.Conflict {
+		return err
+	}
+	shard := *role
+	shard.Sharded, shard.Reason = true, "is one of several masters of a Redis Cluster, but a role check allows only one"
+	return &shard
+}
+
 // redisPingPeriod is the default of repl-ping-replica-period, the longest time for which a master sends nothing, plus a second for rounding.
 const redisPingPeriod = 11 * time.Second
 

@@ -78,7 +78,11 @@ func (p roleProber) probeRole(ctx context.Context, req Request) error {
 	}
 	o.End = time.Now()
 	o.Extra = o.End.Before(req.Turn) || (failure.IsTimeout(o.Err) && req.Delayed != nil && req.Delayed())
-	return p.peers.Observe(req.Addr, o, election.Requirement{Want: p.check.Want, MaxLag: p.check.MaxLag, Fall: p.check.Fall})
+	err := p.peers.Observe(req.Addr, o, election.Requirement{Want: p.check.Want, MaxLag: p.check.MaxLag, Fall: p.check.Fall})
+	if o.Standing.Sharded {
+		return asShardConflict(err)
+	}
+	return err
 }
 
 func (p roleProber) Details(addr netip.AddrPort) Details {

@@ -27,7 +27,7 @@ var (
 	RecursionDenied = Kind{"recursion-denied", Warning, "warning", "list your clients in --allow, allow or an ipAllowList"}
 	NoPrimary       = Kind{"no-primary", Critical, "down", `see "weir servers" for the state of each server`}
 	PrimaryConflict = Kind{"primary-conflict", Critical, "conflict", "check which server has the latest data"}
-	OtherData       = Kind{"other-data", Critical, "conflict", "restore the server's data, or remove it from the service"}
+	OtherData       = Kind{"other-data", Critical, "conflict", "remove the server from the service, or restore it if it has lost its data"}
 	NoActiveServer  = Kind{"no-active-server", Critical, "down", `check this node's network, or run "weir primary"`}
 	ServerDown      = Kind{"server-down", Warning, "down", "check the server and the network path to it"}
 	ServerFailing   = Kind{"server-failing", Warning, "failing", `see "weir errors" and the server's log`}
@@ -39,7 +39,7 @@ var (
 		"discovery-empty", Warning, "empty", `check the name and its records; see "weir discovery"`,
 	}
 	TargetUnresolved    = Kind{"srv-target-unresolved", Warning, "warning", "correct the SRV record, or add an address"}
-	ReplicationBroken   = Kind{"replication-broken", Warning, "failed", "see its log, and make it follow the primary"}
+	ReplicationBroken   = Kind{"replication-broken", Warning, "failed", "see its log, and check which server it should follow"}
 	CertificateFailed   = Kind{"certificate-failed", Warning, "failed", "fix the cause; weir retries automatically"}
 	CertificateExpiring = Kind{"certificate-expiring", Warning, "expiring", "replace or renew the certificate"}
 	CertificateExpired  = Kind{"certificate-expired", Critical, "expired", "replace or renew the certificate"}

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/weirlb/weir/admin"
@@ -19,10 +20,16 @@ func hasOtherData(check *health.Status) bool {
 func addConflict(l *problem.List, b *serverSymptom, pool *topology.PoolView) *admin.Finding {
 	server := upstream.Show(b.addr)
 	command := primaryCommand(b)
+	if role, ok := errors.AsType[*health.RoleError](b.check.Err); ok && role.Sharded {
+		kind := problem.PrimaryConflict
+		kind.Hint = "each shard has its own data, so keep all masters, and use tcp:// or a check without role"
+		return l.Add(kind, serviceObject(b.service), b.name()+": "+b.check.Warning, affected(b.service))
+	}
 	if !hasOtherData(&b.check) {
 		if primary := soleServer(pool); primary != "" {
 			kind := problem.PrimaryConflict
-			kind.Hint = "rebuild the fenced server as a replica; only if it has the latest data, run " + command
+			kind.Hint = "if the fenced server is a former primary, back it up before it rejoins as a replica; if it is " +
+				"a separate database, remove it from the service; only if it has the latest data, run " + command
 			cause := "clients use " + primary + "; fenced " + b.name() + ": " + b.check.Warning
 			return l.Add(kind, serviceObject(b.service), cause, affected(b.service))
 		}
