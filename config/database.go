@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/appproto"
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // HasPostgres reports whether a service, or one that it refers to, has PostgreSQL
@@ -49,13 +50,36 @@ func (l *LoadBalancer) suggestsMySQL(name string) bool {
 	return p == appproto.MySQL || (p == appproto.Unknown && containsAny(name, appproto.MySQL.Names))
 }
 
+// DefaultsToHRW reports whether a TCP load balancer uses hrw because it has no written strategy, and a cancel request
+// could otherwise reach another server than its session. mysql says that its discovered servers have MySQL's port.
+//
+// LoadBalancer.Strategy remains wrr, because discovery can change the result, and because it is part of Sum.
+func (c *Config) DefaultsToHRW(service string, mysql bool) bool {
+	s := c.TCP.Services[service]
+	if s == nil || s.LoadBalancer == nil || c.Written("tcp.services."+service+".loadBalancer.strategy") {
+		return false
+	}
+	return s.LoadBalancer.needsHash(service, mysql)
+}
+
+// needsHash reports whether the strategy wrr would misdirect cancel requests, and hrw would not.
+func (l *LoadBalancer) needsHash(name string, mysql bool) bool {
+	if l.Strategy != "wrr" || l.HashKey != "sourceIP" || l.sticks() || l.usesOneServer() {
+		return false
+	}
+	readsReplicas := l.hasRole() && l.HealthCheck.Role == "replica"
+	isName := func(s Server) bool { host, _ := s.HostPort(); return host != "" } // it may have several addresses
+	maySpread := l.spreads() || objectid.HasProvider(name) || slices.ContainsFunc(l.Servers, isName)
+	return (mysql || readsReplicas || l.suggestsMySQL(name)) && maySpread
+}
+
 // checkMySQL warns of services that distribute the connections of one client
 // over several MySQL servers. A client cancels a query on a new connection, by a
 // connection number that each server assigns by itself.
 func (s *TCPService) checkMySQL(c *checker, at, name string) {
 	switch l := s.LoadBalancer; {
 	case l != nil:
-		if !l.sticks() && l.spreads() && l.suggestsMySQL(name) {
+		if !l.sticks() && l.spreads() && l.suggestsMySQL(name) && !c.cfg.DefaultsToHRW(name, false) {
 			c.warn(at+".loadBalancer", appproto.MySQLCancels, appproto.UseHash)
 		}
 	case s.Weighted != nil:
@@ -72,9 +96,9 @@ func (s *TCPService) checkMySQL(c *checker, at, name string) {
 }
 
 // checkMongoDB warns of a service that distributes the connections of one client over several MongoDB servers.
-func (l *LoadBalancer) checkMongoDB(c *checker, at string) {
+func (l *LoadBalancer) checkMongoDB(c *checker, at, name string) {
 	usesPrimary := l.hasRole() && l.HealthCheck.Role == "primary"
-	if !usesPrimary && !l.sticks() && l.spreads() && l.protocol() == appproto.MongoDB {
+	if !usesPrimary && !l.sticks() && l.spreads() && l.protocol() == appproto.MongoDB && !c.cfg.DefaultsToHRW(name, false) {
 		c.warn(at, appproto.MongoDBCursors, appproto.UseHash)
 	}
 }
@@ -150,11 +174,6 @@ func (l *LoadBalancer) checkRole(c *checker, at string) {
 	}
 	if l.PanicThreshold > 0 {
 		c.fail(at+".panicThreshold", "sends connections to servers that do not have the role of the health check", "remove it")
-	}
-	splits := l.HealthCheck.Role == "replica" && l.spreads() && !l.sticks()
-	if splits && !c.cfg.Written(at+".strategy") && !l.SpeaksMySQL() { // MySQL has its own warning
-		c.warn(at, "spreads the connections of one client over several replicas, which breaks cursors, parallel dumps and cancel requests",
-			"write strategy: hrw, which always uses the same server for a client address, or strategy: wrr to accept that")
 	}
 	if !c.cfg.Written(at + ".onUnhealthy") {
 		l.OnUnhealthy = "close"

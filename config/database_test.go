@@ -25,14 +25,15 @@ func TestMySQLStickiness(t *testing.T) {
 		name, services string
 		want           []string
 	}{
-		{"port", "    s: { loadBalancer: { " + two + " } }\n", []string{"tcp.services.s.loadBalancer"}},
-		{"name", "    our-MariaDB: { loadBalancer: { " + others + " } }\n", []string{"tcp.services.our-MariaDB.loadBalancer"}},
-		{"type of check", "    s: { loadBalancer: { healthCheck: { type: mysql }, " + others + " } }\n", []string{"tcp.services.s.loadBalancer"}},
-		{"found at run time", "    s: { loadBalancer: { discovery: { dns: { name: db.example.com, port: 3306 } } } }\n", []string{"tcp.services.s.loadBalancer"}},
+		{"port", "    s: { loadBalancer: { strategy: wrr, " + two + " } }\n", []string{"tcp.services.s.loadBalancer"}},
+		{"name", "    our-MariaDB: { loadBalancer: { strategy: wrr, " + others + " } }\n", []string{"tcp.services.our-MariaDB.loadBalancer"}},
+		{"type of check", "    s: { loadBalancer: { strategy: wrr, healthCheck: { type: mysql }, " + others + " } }\n", []string{"tcp.services.s.loadBalancer"}},
+		{"found at run time", "    s: { loadBalancer: { strategy: wrr, discovery: { dns: { name: db.example.com, port: 3306 } } } }\n", []string{"tcp.services.s.loadBalancer"}},
 		{"by the port too", "    s: { loadBalancer: { strategy: hrw, hashKey: sourceIPPort, " + two + " } }\n", []string{"tcp.services.s.loadBalancer"}},
 		{"two services", "    a: { loadBalancer: { servers: [ { address: \"10.0.0.1:3306\" } ] } }\n    b: { loadBalancer: { servers: [ { address: \"10.0.0.2:3306\" } ] } }\n" +
 			"    s: { weighted: { services: [ { name: a }, { name: b } ] } }\n", []string{"tcp.services.s.weighted"}},
 
+		{"default", "    s: { loadBalancer: { " + two + " } }\n", nil},
 		{"sticks", "    s: { loadBalancer: { strategy: hrw, " + two + " } }\n", nil},
 		{"sticks by maglev", "    s: { loadBalancer: { strategy: maglev, " + two + " } }\n", nil},
 		{"one server", "    s: { loadBalancer: { servers: [ { address: \"10.0.0.1:3306\" } ] } }\n", nil},
@@ -49,6 +50,49 @@ func TestMySQLStickiness(t *testing.T) {
 				t.Errorf("-want +got:\n%s", diff)
 			}
 		})
+	}
+}
+
+func TestDefaultsToHRW(t *testing.T) {
+	const two = `servers: [ { address: "10.0.0.1:3306" }, { address: "10.0.0.2:3306" } ]`
+	for keys, want := range map[string]bool{
+		two:                             true,
+		two + ", strategy: wrr":         false,
+		two + ", activeStandby: true":   false,
+		two + ", hashKey: sourceIPPort": false,
+		two + ", healthCheck: { type: mysql, role: primary }":    false,
+		two + ", healthCheck: { type: postgres }":                false,
+		two + ", healthCheck: { type: postgres, role: replica }": true,
+		`servers: [ { address: "db.example.com:3306" } ]`:        true,
+		`servers: [ { address: "10.0.0.1:3306" } ]`:              false,
+	} {
+		cfg := loadServices(t, "    s: { loadBalancer: { "+keys+" } }\n")
+		dump, err := cfg.Dump()
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, dumped := cfg.DefaultsToHRW("s", false), mustParse(t, "dump.yaml", string(dump)).DefaultsToHRW("s", false)
+		if got != want || dumped != want {
+			t.Errorf("%s: got %t, and %t from the dump, want %t", keys, got, dumped, want)
+		}
+	}
+	implied := loadServices(t, "    s: { loadBalancer: { "+two+" } }\n")
+	written := loadServices(t, "    s: { loadBalancer: { strategy: wrr, "+two+" } }\n")
+	if implied.Sum() != written.Sum() || len(written.WrittenDefaults()) > 0 {
+		t.Error("the default changes the checksum, which nodes of release 0.6.0 compare")
+	}
+}
+
+func TestProvidedServiceDefaultsToHRW(t *testing.T) {
+	servers := []any{map[string]any{"address": "10.0.0.1:3306"}, map[string]any{"address": "10.0.0.2:3306"}}
+	cfg, problems := mustParse(t, "weir.yaml", "providers: { docker: {} }").With([]Provided{
+		{Path: "tcp.services.implied@docker", Value: map[string]any{"loadBalancer": map[string]any{"servers": servers}}},
+		{Path: "tcp.services.written@docker", Value: map[string]any{
+			"loadBalancer": map[string]any{"servers": servers, "strategy": "wrr"},
+		}},
+	})
+	if !cfg.DefaultsToHRW("implied@docker", false) || cfg.DefaultsToHRW("written@docker", false) {
+		t.Errorf("only the service without a strategy must use hrw; problems: %v", problems)
 	}
 }
 

@@ -33,7 +33,7 @@ func (c *forwardingCheck) choose(e *EntryPoint) {
 	}
 	trial.checkEntryPoint(e)
 	trial.checkRetries()
-	trial.checkCancels(trial.fail)
+	trial.checkCancels(trial.fail, true)
 	for r, all := range entrypoints {
 		r.EntryPoints = all
 	}
@@ -133,7 +133,7 @@ func (c *forwardingCheck) run(e *EntryPoint) {
 		return
 	}
 	c.checkEntryPoint(e)
-	c.checkCancels(c.warn)
+	c.checkCancels(c.warn, false)
 	c.checkFailover(e)
 }
 
@@ -142,8 +142,9 @@ func (c *forwardingCheck) needsKernel(key string) {
 }
 
 // checkCancels reports services of PostgreSQL whose clients cannot cancel queries. They do so on a new connection, which a relay sends to all
-// servers, and the kernel to any of them.
-func (c *forwardingCheck) checkCancels(report func(at, message, hint string)) {
+// servers, and the kernel to any of them. Without a written strategy, forwarding: auto prefers the relay, whose cancel requests also
+// reach a server that has left the hash.
+func (c *forwardingCheck) checkCancels(report func(at, message, hint string), auto bool) {
 	for _, r := range sorted(c.tcpRouters) {
 		s := c.cfg.TCP.Services[r.Service]
 		if s == nil || s.LoadBalancer == nil {
@@ -151,7 +152,7 @@ func (c *forwardingCheck) checkCancels(report func(at, message, hint string)) {
 		}
 		l := s.LoadBalancer
 		onePrimary := l.HealthCheck != nil && l.HealthCheck.Role == "primary"
-		if l.protocol() == appproto.Postgres && l.spreads() && !l.sticks() && !onePrimary {
+		if l.protocol() == appproto.Postgres && l.spreads() && !l.sticks() && !onePrimary && (auto || !c.cfg.DefaultsToHRW(r.Service, false)) {
 			report("tcp.services."+r.Service+".loadBalancer",
 				fmt.Sprintf(appproto.PostgresCancels, c.entrypoint), appproto.UseHash+", or forwarding: relay at the entrypoint")
 		}
@@ -184,7 +185,7 @@ func (c *forwardingCheck) choosesRandomly() bool {
 		if s := c.cfg.TCP.Services[r.Service]; s != nil && s.LoadBalancer != nil {
 			l := s.LoadBalancer
 			onePrimary := l.HealthCheck != nil && l.HealthCheck.Role == "primary"
-			return !hashes(l.Strategy) && l.spreads() && !onePrimary
+			return !hashes(l.Strategy) && l.spreads() && !onePrimary && !c.cfg.DefaultsToHRW(r.Service, false)
 		}
 	}
 	return false

@@ -145,7 +145,8 @@ tcp:
   services: { db: { loadBalancer: { servers: [ { address: "10.0.0.1:6000" }, { address: "10.0.0.2:6000" } ], `+tt.service+` } } }
 `)
 			warned := strings.Contains(fmt.Sprint(cfg.Warnings()), "cancel a query")
-			if inKernel := cfg.EntryPoints["db"].ForwardsInKernel(); warned != (tt.lost && forwarding == "kernel") || inKernel != (forwarding == "kernel" || (forwarding == "auto" && !tt.lost)) {
+			warns := tt.lost && forwarding == "kernel" && !cfg.DefaultsToHRW("db", false)
+			if inKernel := cfg.EntryPoints["db"].ForwardsInKernel(); warned != warns || inKernel != (forwarding == "kernel" || (forwarding == "auto" && !tt.lost)) {
 				t.Errorf("%s, %s: the kernel forwards: %t, and there is a warning: %t", forwarding, tt.service, inKernel, warned)
 			}
 		}
@@ -157,6 +158,7 @@ func TestMongoDBCursorsNeedOneServer(t *testing.T) {
 		"healthCheck: {type: mongodb}":                true,
 		"healthCheck: {type: mongodb}, strategy: hrw": false,
 		"healthCheck: {type: mongodb, role: primary}": false,
+		"healthCheck: {type: mongodb, role: replica}": false,
 	} {
 		cfg := mustParse(t, "weir.yaml", "listen: {db: {address: ':6000', servers: ['10.0.0.1:1', '10.0.0.2:1'], "+settings+"}}")
 		if got := strings.Contains(fmt.Sprint(cfg.Warnings()), "cursor"); got != want {

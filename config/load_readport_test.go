@@ -60,12 +60,3 @@ func TestReadPortErrors(t *testing.T) {
 		}
 	}
 }
-
-func TestWarningOfSplitClients(t *testing.T) {
-	for keys, want := range map[string]bool{"": true, ", strategy: hrw": false, ", strategy: wrr": false} {
-		cfg := mustParse(t, "x.yaml", "listen: {a: {address: ':1', servers: [a, b], healthCheck: {type: postgres, role: replica}"+keys+"}}")
-		if got := fmt.Sprint(cfg.Warnings()); strings.Contains(got, "several replicas") != want {
-			t.Errorf("%q: got %s, want a warning: %t", keys, got, want)
-		}
-	}
-}

@@ -36,7 +36,7 @@ func (t *TCP) check(c *checker) {
 		c.one(at, s)
 		if s.LoadBalancer != nil {
 			s.LoadBalancer.check(c, at+".loadBalancer")
-			s.LoadBalancer.checkMongoDB(c, at+".loadBalancer")
+			s.LoadBalancer.checkMongoDB(c, at+".loadBalancer", name)
 		}
 		s.checkMySQL(c, at, name)
 		next[name] = checkReferences(c, "tcp.services", t.Services, serviceRefs(at, s.Weighted, s.Failover))

@@ -16,13 +16,13 @@ type adaptiveKey struct {
 	section    string // of the object
 	key        string // within the object
 	tag, zero  string // the YAML of the value, if it is a zero that a dump would omit
-	uncompared bool   // WrittenDefaults omits it, so that the result equals that of a node of release 0.5.0
+	uncompared bool   // WrittenDefaults omits it, so that the result equals that of a node of an earlier release
 }
 
 func (k adaptiveKey) path(object string) string { return k.section + "." + object + "." + k.key }
 
 // adaptiveKeys returns the adaptive keys of an entrypoint or service.
-func adaptiveKeys(object any) (keys []adaptiveKey) {
+func adaptiveKeys(name string, object any) (keys []adaptiveKey) {
 	addCheck := func(section string, h *HealthCheck) {
 		if h != nil && h.Timeout == defaultCheckTimeout {
 			keys = append(keys, adaptiveKey{section: section, key: "loadBalancer.healthCheck.timeout"})
@@ -49,6 +49,9 @@ func adaptiveKeys(object any) (keys []adaptiveKey) {
 		addCheck("tcp.services", l.HealthCheck)
 		if len(l.Discovery) > 0 && l.HealthCheck != nil { // the default depends on the servers that discovery finds
 			keys = append(keys, adaptiveKey{section: "tcp.services", key: "loadBalancer.healthCheck"})
+		}
+		if l.needsHash(name, len(l.Discovery) > 0) {
+			keys = append(keys, adaptiveKey{section: "tcp.services", key: "loadBalancer.strategy", uncompared: true})
 		}
 		if l.HoldFor == 0 && !l.hasRole() {
 			keys = append(keys, adaptiveKey{section: "tcp.services", key: "loadBalancer.holdFor", tag: "!!str", zero: "0s"})
@@ -82,7 +85,7 @@ func writtenDefaults[T any](c *Config, objects map[string]*T) (paths []string) {
 		if objectid.HasProvider(name) {
 			continue
 		}
-		for _, k := range adaptiveKeys(object) {
+		for _, k := range adaptiveKeys(name, object) {
 			if path := k.path(name); c.Written(path) && !k.uncompared {
 				paths = append(paths, path)
 			}
@@ -93,7 +96,7 @@ func writtenDefaults[T any](c *Config, objects map[string]*T) (paths []string) {
 
 // keepAdaptive makes the dump of an object have exactly the adaptive keys that were written.
 func (d *dumper) keepAdaptive(n *yaml.Node, name string, object any) {
-	for _, k := range adaptiveKeys(object) {
+	for _, k := range adaptiveKeys(name, object) {
 		keys := strings.Split(k.key, ".")
 		if !d.config.Written(k.path(name)) {
 			without(n, keys)

@@ -12,7 +12,7 @@ type Protocol struct {
 	Checks       []string // types of health checks that identify it
 	Ports        []uint16 // ports that identify it
 	RelatedPorts []uint16 // ports of poolers and variants, which do not identify it
-	Names        []string // parts of names that suggest it; only warnings may rely on them
+	Names        []string // parts of names that suggest it; only warnings and the default strategy may rely on them
 
 	Database     bool   // a waiting client that closes its side of the connection has left
 	DefaultCheck string // replaces an implied check that only connects

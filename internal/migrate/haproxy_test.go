@@ -34,6 +34,7 @@ func TestHAProxyTCP(t *testing.T) {
 		{"server b 127.0.01:1 check", "127.0.0.1:1", ""},
 		{"default-server ssl ca-file ca.pem", "", "lost server"},
 		{"option persist | stick-table type ip size 1k | stick on src", "", "lost option persist"},
+		{"server b 10.0.0.2:1 check | option mysql-check user weir", "strategy: wrr", ""},
 		{"balance rdp-cookie", "", "lost balance"},
 		{"stick-table type ip size 20k expire 1h | stick on src", "db: {expire: 1h, size: 20000}", ""},
 		{"stick-table type ip size 1 expire 500 | stick on src", "expire: 1s", ""},

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"github.com/weirlb/weir/config"
 )
 
 // Position identifies a directive in the input.
@@ -177,6 +179,9 @@ func (t *Translation) YAML() ([]byte, error) {
 		header = append(header, f.String())
 	}
 	text, err := encode(document, header, t.Spend)
+	if err == nil && t.keepRoundRobin(text) {
+		text, err = encode(document, header, t.Spend)
+	}
 	switch {
 	case t.work > maxWork:
 		return nil, errors.New("the input is too complex: convert it in several parts")
@@ -184,4 +189,28 @@ func (t *Translation) YAML() ([]byte, error) {
 		return nil, errors.New("the input has no listener or virtual IP that can be translated")
 	}
 	return text, err
+}
+
+// keepRoundRobin writes the strategy of the services that use round robin in the input, but would default to hrw in
+// the output. It reports whether there are any.
+func (t *Translation) keepRoundRobin(output []byte) (changed bool) {
+	if len(t.Root.children("listen"))+len(t.Root.children("tcp", "services")) == 0 {
+		return false
+	}
+	cfg, err := config.Parse("output.yaml", output)
+	if err != nil { // the command reports it
+		return false
+	}
+	for name := range cfg.TCP.Services {
+		if !cfg.DefaultsToHRW(name, false) {
+			continue
+		}
+		changed = true
+		if short, ok := t.Root.Get("listen").(*Map); ok && short.Get(name) != nil {
+			short.At(name).Set("strategy", "wrr")
+		} else {
+			t.Root.At("tcp", "services", name, "loadBalancer").Set("strategy", "wrr")
+		}
+	}
+	return changed
 }

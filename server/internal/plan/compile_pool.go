@@ -50,7 +50,8 @@ func (k connectionKeys) addTo(o *upstream.Options) {
 	o.Rebalance = time.Duration(k.rebalance)
 }
 
-func (c *compiler) tcpPool(at string, l *config.LoadBalancer) *Pool {
+func (c *compiler) tcpPool(name string, l *config.LoadBalancer) *Pool {
+	at := "tcp.services." + name + ".loadBalancer"
 	t := c.cfg.TCP.Transport(l)
 	o := c.commonOptions(at, commonKeys{
 		l.Strategy, l.HashKey, l.SlowStart, l.PanicThreshold, l.PassiveHealthCheck, l.SourceAddress, l.PreferZone,
@@ -62,7 +63,10 @@ func (c *compiler) tcpPool(at string, l *config.LoadBalancer) *Pool {
 	o.Stateless = l.HealthCheck != nil && l.HealthCheck.Type == "dns"
 	o.KeepPort = l.KeepPort
 	p := &Pool{
-		Options: &o, TLS: c.tcpTLS(at, t.TLS), OnDemand: onDemandOf(l.OnDemand), recognition: recognition{network: "tcp"},
+		Options: &o, TLS: c.tcpTLS(at, t.TLS), OnDemand: onDemandOf(l.OnDemand),
+		recognition: recognition{
+			network: "tcp", hrw: c.cfg.DefaultsToHRW(name, false), hrwIfMySQL: c.cfg.DefaultsToHRW(name, true),
+		},
 	}
 	c.fillPool(p, at, l.Servers, l.Discovery, l.HealthCheck)
 	p.Check.inheritTLS(l.HealthCheck, p.TLS)

@@ -22,7 +22,7 @@ func (c *compiler) compileTCP() {
 		s := c.cfg.TCP.Services[name]
 		p := compositeService(s.Weighted, s.Failover)
 		if s.LoadBalancer != nil {
-			p = Service{Pool: c.tcpPool("tcp.services."+name+".loadBalancer", s.LoadBalancer)}
+			p = Service{Pool: c.tcpPool(name, s.LoadBalancer)}
 		}
 		c.plan.Services[TCP.Key(name)] = p
 	}

@@ -17,6 +17,7 @@ type recognition struct {
 	network          string // empty for HTTP
 	check            string // type of the health check
 	defaultResponses bool   // the protocol decides how many responses end a flow
+	hrw, hrwIfMySQL  bool   // see config.Config.DefaultsToHRW
 }
 
 // Recognize returns the application protocol of the pool while it has some servers.
@@ -40,6 +41,9 @@ func (p *Pool) OptionsFor(protocol *appproto.Protocol) upstream.Options {
 	o.Postgres = protocol == appproto.Postgres
 	o.Database = protocol.Database
 	o.DNS = slices.Contains(appproto.DNS.Checks, p.recognition.check)
+	if p.recognition.hrw || (p.recognition.hrwIfMySQL && o.MySQL) {
+		o.Strategy = upstream.HRW
+	}
 	if p.recognition.defaultResponses {
 		o.Responses = max(o.Responses, protocol.Responses)
 		o.ResponsesToDNS = o.Responses > 0
@@ -70,7 +74,8 @@ func (c *compiler) checkVariants(at string, h config.HealthCheck, o *upstream.Op
 
 // SplitsClients reports whether the connections of one client can reach several of the servers.
 func (p *Pool) SplitsClients(servers []upstream.Endpoint) bool {
-	sticks := (p.Options.Strategy.Hashes() || p.StickTable != "") && p.Options.HashKey == upstream.SourceIP
+	o := p.OptionsFor(p.Recognize(servers))
+	sticks := (o.Strategy.Hashes() || p.StickTable != "") && o.HashKey == upstream.SourceIP
 	if sticks || p.Standby != nil || (p.Check != nil && p.Check.Params.Role.Want == health.Primary) {
 		return false
 	}

@@ -23,6 +23,11 @@ func TestDiscoveredEqualsListed(t *testing.T) {
 		{TCP, 3306, "activeStandby: true, healthCheck: { type: tcp }", "max_connect_errors"},
 		{TCP, 3306, "strategy: wrr", "MySQL clients cancel"},
 		{TCP, 3306, "strategy: hrw", "mysql=true"},
+		{TCP, 3306, "slowStart: 1s", "strategy=hrw"},
+		{TCP, 3306, "strategy: wrr", "strategy=wrr"},
+		{TCP, 3306, "activeStandby: true", "strategy=wrr"},
+		{TCP, 5432, "healthCheck: { type: postgres, role: replica }, forwarding: kernel", "strategy=hrw"},
+		{TCP, 5432, "slowStart: 1s", "strategy=wrr"},
 		{TCP, 5432, "forwarding: kernel", "PostgreSQL clients cancel"},
 		{UDP, 53, "strategy: wrr", "responses=1"},
 		{UDP, 53, "responses: 2", "responses=2"},
@@ -36,7 +41,7 @@ func TestDiscoveredEqualsListed(t *testing.T) {
 			p := planOf(t, fmt.Sprintf(`listen: { a: { address: ":1/%s", %s, %s } }`, tt.protocol, source, tt.keys))
 			pool := p.Pool(tt.protocol.Key("a"))
 			o := pool.OptionsFor(pool.Recognize(servers))
-			out := fmt.Sprintf("mysql=%t postgres=%t responses=%d ", o.MySQL, o.Postgres, o.Responses)
+			out := fmt.Sprintf("strategy=%s mysql=%t postgres=%t responses=%d ", o.Strategy, o.MySQL, o.Postgres, o.Responses)
 			if check := pool.CheckFor(pool.Recognize(servers)); check != nil {
 				out += "check=" + check.spec
 			}

@@ -127,7 +127,7 @@ func udpServiceState(v *topology.View, key plan.ServiceKey) admin.Service {
 // addPool adds the state of a service's pool.
 func addPool(out *admin.Service, v *topology.View, key plan.ServiceKey) {
 	pool := v.Pools[key].Stats()
-	out.Kind, out.Strategy = "loadBalancer", string(v.Plan.Pool(key).Options.Strategy)
+	out.Kind, out.Strategy = "loadBalancer", string(v.Pools[key].Options().Strategy)
 	out.Backends, out.InUse, out.Tier, out.Panic = pool.Backends, pool.InUse, pool.Tier, pool.Panic
 	out.Held = pool.Hold != nil
 	out.Waiting, out.QueueOverflows, out.RetriesRefused = pool.Waiting, pool.QueueOverflows, pool.RetriesRefused
