@@ -1,6 +1,7 @@
 package election
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"time"
@@ -19,9 +20,9 @@ func (p *Election) updateClaims(now time.Time) {
 	for addr, s := range p.servers {
 		// A ring with a failed member cannot always be recognized, so the last finding stays.
 		s.circular = s.Replicates && (s.MultiPrimary || (s.circular && !allRespond) || p.inRing(s))
-		exempt := s.circular || (addr == p.at && p.record.Replicates && !p.hasWritableSource(s))
+		exempt := s.circular || (cmp.Or(s.twinOf, addr) == p.at && p.record.Replicates && !p.hasWritableSource(s))
 		writable := s.Role == failure.Primary && !s.Everywhere && (!s.Replicates || exempt)
-		claims := s.answered && !s.gone && s.eligible() && !s.isTwin() && writable
+		claims := s.answered && !s.gone && s.eligible() && writable
 		if claims != s.claims {
 			s.claims, s.since = claims, now
 			p.probeOthers(netip.AddrPort{}, now)
@@ -31,7 +32,7 @@ func (p *Election) updateClaims(now time.Time) {
 		} else if s.tenure.IsZero() {
 			s.tenure = now
 		}
-		if !claims && !s.isTwin() && s.responds() && s.screening.verdict != eligibility.Pending {
+		if !claims && s.responds() && s.screening.verdict != eligibility.Pending {
 			s.absent = s.heard
 			s.wasReplica = s.eligible()
 			p.confirmed = p.confirmed && addr != p.at

@@ -1,6 +1,7 @@
 package election
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -85,9 +86,12 @@ func (p *Election) probeChanged(now time.Time) {
 	}
 }
 
-// claimants returns the servers that claim the role, in order.
+// claimants returns one address of each server that claims the role, in order.
 func (p *Election) claimants() []netip.AddrPort {
-	return slices.DeleteFunc(p.addrs(), func(addr netip.AddrPort) bool { return !p.servers[addr].claims })
+	return slices.DeleteFunc(p.addrs(), func(addr netip.AddrPort) bool {
+		s := p.servers[addr]
+		return !s.claims || s.isTwin()
+	})
 }
 
 // listed reports whether the configuration or discovery lists a server.
@@ -236,8 +240,10 @@ func (p *Election) objection(addr netip.AddrPort, now time.Time) string {
 		return ""
 	case kind == Rival && s.screening.outdated:
 		return "it was promoted with far older data while " + last + " was working and had a standby"
+	case f.expires():
+		return "the service's name has moved from it to " + last + ", and an answer within one TTL of that may be cached"
 	case f.Left && kind == Rival:
-		return "the service's name has moved from it to " + last
+		return "it had failed when the service's name moved from it to " + last
 	case kind == Replaced, r.Lineage.follows(s.Lineage):
 		return "it was replaced by " + last + ", which was promoted later"
 	case demoted && !current.Replicates && (kind == Rival || s.onlyStopped) && s.lacksGTIDsOf(current):
@@ -294,7 +300,11 @@ func (p *Election) appoint(addr netip.AddrPort, now time.Time) error {
 
 // verdict returns nil if a server that claims the role is the primary.
 func (p *Election) verdict(addr netip.AddrPort, now time.Time) error {
+	addr = cmp.Or(p.servers[addr].twinOf, addr)
 	s, primary := p.servers[addr], p.primary
+	if s == nil { // the checker of that address has just stopped
+		return failure.ErrUndecided
+	}
 	switch {
 	case len(p.sentinel.Servers) > 0:
 		return p.sentinelVerdict(addr)

@@ -83,12 +83,25 @@ func (n *testNode) probe(names ...string) {
 			if err := n.peers.Observe(serverAddr(name), o, n.check); !errors.Is(err, failure.ErrUndecided) {
 				n.results[name] = err
 			}
-			if up := n.up(); n.check.Want == failure.Primary && len(up) > 1 && !slices.ContainsFunc(strings.Split(up, ""), n.isDue) {
+			if up := n.up(); n.check.Want == failure.Primary && n.instances(up) > 1 && !slices.ContainsFunc(strings.Split(up, ""), n.isDue) {
 				n.t.Fatalf("servers %s are up together", up)
 			}
 		}
 		names = slices.Sorted(maps.Keys(n.due))
 	}
+}
+
+// instances returns the number of running instances at some addresses.
+func (n *testNode) instances(names string) int {
+	found := make(map[any]bool)
+	for name := range strings.SplitSeq(names, "") {
+		if s := n.peers.servers[serverAddr(name)]; s != nil && s.Run != 0 {
+			found[s.Run] = true
+		} else {
+			found[name] = true
+		}
+	}
+	return len(found)
 }
 
 func (n *testNode) isDue(name string) bool { return n.due[name] }

@@ -14,9 +14,12 @@ type Fence struct {
 	Claim   uint32         `json:"claim,omitempty"` // checksum of the lineage that was fenced; 0 = unknown
 	Version int64          `json:"version"`         // the higher one wins; like PrimaryRecord.Term
 
-	Server     ServerID `json:"server,omitzero"`
-	Left       bool     `json:"left,omitempty"`       // the service's only name has moved away from the server
-	WasReplica bool     `json:"wasReplica,omitempty"` // so it is no new server that discovery has added
+	Server ServerID `json:"server,omitzero"`
+	Left   bool     `json:"left,omitempty"` // the service's only name has moved away from the server
+
+	// WasReplica keeps the fence of a Rival when the service moves. Without Left, the server was a replica, so discovery
+	// has not just added it. With Left, its successor may have been a replica, because the name has left a failed server.
+	WasReplica bool `json:"wasReplica,omitempty"`
 }
 
 // FenceKind is the reason for a fence.

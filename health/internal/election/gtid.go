@@ -29,6 +29,21 @@ func (g GTIDOrigins) includes(writer GTIDOrigins) bool {
 	return wrote && !g.lacks(writer)
 }
 
+// disjoint reports whether two servers both have transactions, but none from the same origin.
+func (g GTIDOrigins) disjoint(o GTIDOrigins) bool {
+	var own, other bool
+	for origin, n := range g.all {
+		if n > 0 && o.all[origin] > 0 {
+			return false
+		}
+		own = own || n > 0
+	}
+	for _, n := range o.all {
+		other = other || n > 0
+	}
+	return own && other
+}
+
 func MySQLOrigins(set, uuid string) GTIDOrigins {
 	g := GTIDOrigins{all: make(map[string]uint64), own: []string{uuid}}
 	for source := range strings.SplitSeq(set, ",") {

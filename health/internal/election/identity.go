@@ -140,7 +140,6 @@ func (p *Election) recordIdentity(id uint64, now time.Time) {
 
 // recordDirectory records what the primary has just reported. The lock is held.
 func (p *Election) recordDirectory(s *peer, now time.Time) {
-	s.screening.verified = true
 	r := p.record
 	r.Directory = r.Directory.after(s.Evidence)
 	r.Directory.Rewound = false

@@ -152,8 +152,8 @@ func (p *Election) fenceIn(r PrimaryRecord, primary, addr netip.AddrPort) Fence 
 // fence is fenceIn for the service's own record.
 func (p *Election) fence(addr netip.AddrPort) Fence { return p.fenceIn(p.record, p.at, addr) }
 
-// find returns the location of a record's primary. Of several addresses of one instance, it prefers the previous
-// result.
+// find returns the location of a record's primary. Of several addresses of one instance, it prefers those that
+// respond, then listed ones, and then the previous result.
 func (p *Election) find(r PrimaryRecord, previous netip.AddrPort) netip.AddrPort {
 	if !r.Addr.IsValid() {
 		return r.Addr
@@ -176,10 +176,11 @@ func (p *Election) find(r PrimaryRecord, previous netip.AddrPort) netip.AddrPort
 	}
 	return slices.MaxFunc(slices.Collect(maps.Keys(likenesses)), func(a, b netip.AddrPort) int {
 		x, y := likenesses[a], likenesses[b]
+		evidence := cmp.Compare(x, y)
 		if x&y&sameRun != 0 {
-			x, y = 0, 0
+			evidence = compareBool(p.servers[a].responds(), p.servers[b].responds())
 		}
-		return cmp.Or(cmp.Compare(x, y), compareBool(p.listed(a), p.listed(b)),
+		return cmp.Or(evidence, compareBool(p.listed(a), p.listed(b)),
 			compareBool(a == previous, b == previous), b.Compare(a))
 	})
 }
@@ -187,18 +188,28 @@ func (p *Election) find(r PrimaryRecord, previous netip.AddrPort) netip.AddrPort
 // locate updates the locations of the primaries. A server that is no longer the primary fails its check at once, even
 // if it hangs.
 func (p *Election) locate() {
-	at, former := p.at, p.primary
+	at, former, formerRun := p.at, p.primary, p.run
 	p.at = p.find(p.record, p.at)
 	p.primary = p.record.unlessFenced(p.at)
 	p.writerAt = p.find(p.writer, p.writerAt)
-	if p.primary != former {
+	if s := p.servers[p.primary]; s != nil && s.occupant.run != 0 {
+		p.run = s.occupant.run
+	} else if p.primary != former && !(p.primary.IsValid() && same(p.record.Server.Run, formerRun)) {
+		p.run = 0
+	}
+	if p.run != formerRun {
+		p.unchecked = nil
+	}
+	if p.primary != former && !same(p.run, formerRun) {
 		p.written = nil // the former primary may have written what this one never received
 		p.confirmed = false
-		if s := p.servers[former]; s != nil {
-			s.depose()
+		for addr, s := range p.servers {
+			if addr == former || same(s.occupant.run, formerRun) {
+				s.depose()
+			}
 		}
 	}
-	if p.at != at && p.onChange != nil {
+	if (p.at != at || p.run != formerRun) && p.onChange != nil {
 		p.onChange()
 	}
 }

@@ -10,8 +10,8 @@ import (
 )
 
 // If a service has only one name, and that name has never listed several instances, moving it is the operator's choice
-// of a primary. The server that the name has left is fenced, so that a stale answer does not undo the move. All methods
-// here require the lock.
+// of a primary. The server that the name has left is fenced, so that a cached answer does not undo the move: for one
+// TTL, or indefinitely after a promotion or a failover. All methods here require the lock.
 
 // nameHasMoved reports whether the service's only name no longer leads to the primary.
 func (p *Election) nameHasMoved() bool {
@@ -29,18 +29,61 @@ func (p *Election) followName(now time.Time) {
 	s, f, edited := p.servers[addr], p.fence(addr), p.isRemoved(p.record, p.at)
 	writable := s.Role == failure.Primary && !s.Replicates && !s.Everywhere && !s.Minority && s.Fault == nil
 	fenced := f.Kind != Lifted && !edited && !p.succeeds(addr) && !p.mayReturnTo(s, f)
-	if !writable || fenced {
+	if !writable || (fenced && !p.hasExpired(f, now)) {
 		return
 	}
 	former := p.fenceForFormer(addr)
 	former.Server.Name = 0
 	former.Left = true
-	if former.Kind != Lifted && !s.provesPromotion() && !s.occupant.replica {
+	if former.Kind != Lifted && !p.wasPromoted(s) {
 		former.Kind = Rival // it may be the same server at another address
+		former.WasReplica = p.hasFailedOver(s)
 	}
 	p.recordDataOf(s, now)
 	p.install(addr, former, now)
 	s.screening.verified = true
+}
+
+// wasPromoted reports whether the server that the name leads to is known to have been a replica of the primary.
+func (p *Election) wasPromoted(s *peer) bool {
+	return !p.isUnrelated(s) && (p.descends(s) || !s.promoted.IsZero() || s.occupant.replica)
+}
+
+// hasFailedOver reports whether the name has left a failed primary for a server that may continue its data.
+func (p *Election) hasFailedOver(s *peer) bool {
+	last := cmp.Or(p.servers[p.at], p.departed)
+	return last != nil && last.missed > 0 && !p.isUnrelated(s)
+}
+
+// isUnrelated reports whether a server's data is known not to come from the primary.
+func (p *Election) isUnrelated(s *peer) bool {
+	id, last := p.record.Data.ID, cmp.Or(p.servers[p.at], p.departed)
+	switch {
+	case s.Identity != 0 && id != 0:
+		return s.Identity != id
+	case s.Lineage.History != 0:
+		return s.Parent == 0 && !s.occupant.replica
+	}
+	return last != nil && s.GTIDs.disjoint(last.GTIDs)
+}
+
+// expires reports whether only a move of the name has caused a fence.
+func (f Fence) expires() bool { return f.Left && f.Kind == Rival && !f.WasReplica }
+
+// hasExpired reports whether the name's last answer is too recent to have been cached before the move that caused a
+// fence. It requests such an answer when the TTL is over.
+func (p *Election) hasExpired(f Fence, now time.Time) bool {
+	if !f.expires() {
+		return false
+	}
+	end := time.UnixMilli(f.Version).Add(p.members.TTL)
+	if slices.ContainsFunc(p.members.Names, func(n ServerName) bool { return n.Resolved.After(end) }) {
+		return true
+	}
+	if now.After(end) && p.members.Lookup != nil {
+		p.members.Lookup()
+	}
+	return false
 }
 
 // resemblesLeft is resemblance for a server that the name has left. A stale answer leads to its instance or its address.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
@@ -50,10 +51,11 @@ type namedService struct {
 	dns        map[string]string // the addresses of each name
 	discovered bool              // the names are SRV targets
 	runs       uint64
+	ttl        time.Duration
 }
 
 func newNamedService(t interface{ Fatalf(string, ...any) }, e engine) *namedService {
-	return &namedService{testService: newTestService(t), engine: e, dns: make(map[string]string)}
+	return &namedService{testService: newTestService(t), engine: e, dns: make(map[string]string), ttl: time.Hour}
 }
 
 // boot starts a server at some addresses, and returns it.
@@ -111,9 +113,9 @@ func (s *namedService) node(r PrimaryRecord) *testNode {
 
 // resolve gives the nodes the current addresses. They keep checking the addresses that have left a name.
 func (s *namedService) resolve() {
-	m := Members{Discovered: true, Entries: len(s.dns)}
+	m := Members{Discovered: true, Entries: len(s.dns), TTL: s.ttl}
 	for _, name := range slices.Sorted(maps.Keys(s.dns)) {
-		entry := ServerName{Name: name, Configured: !s.discovered, Resolved: s.now.AddDate(1, 0, 0)}
+		entry := ServerName{Name: name, Configured: !s.discovered, Resolved: s.now.Add(30 * time.Minute)}
 		for addr := range strings.SplitSeq(s.dns[name], "") {
 			entry.Addrs = append(entry.Addrs, serverAddr(addr))
 		}
@@ -251,18 +253,115 @@ func TestAddressesOfOneInstance(t *testing.T) {
 		db := s.primary("abc")
 		s.dns["db"] = "abc"
 		n := s.node(PrimaryRecord{})
-		n.expect("a")
-		check(t, n.results["c"], "is another address of 10.0.0.1:5432")
+		n.expect("abc")
 		s.reboot(db, "abc")
-		n.expect("a")
-		s.servers["a"] = nil
-		n.expect("b")
-		s.servers["a"] = db
-		n.expect("b")
+		n.expect("abc")
+		elected := n.peers.Primary().Since
+		for _, addr := range []string{"a", "b", "c"} {
+			s.servers[addr] = nil
+			n.probe(addr)
+			if others := strings.Replace("abc", addr, "", 1); n.up() != others || n.settle() != others {
+				t.Errorf("without %s, the results are %v", addr, n.results)
+			}
+			if !n.peers.IsPrimary(serverAddr(addr)) {
+				t.Errorf("%s no longer counts as an address of the primary", addr)
+			}
+			s.servers[addr] = db
+			n.expect("abc")
+		}
+		if r := n.peers.Primary(); r.Since != elected || len(r.Fences) > 0 {
+			t.Errorf("a change of the address has caused an election: %+v", r)
+		}
 		if groups := n.peers.Primary().Groups; groups != (GroupNames{}) {
 			t.Errorf("got the groups %v, want none", groups)
 		}
 	})
+}
+
+func TestAllAddressesOfAReplacedPrimaryFail(t *testing.T) {
+	eachEngine(t, func(t *testing.T, s *namedService) {
+		old, next := s.primary("ab"), s.replica("cd")
+		s.dns["db1"], s.dns["db2"] = "ab", "cd"
+		n := s.node(PrimaryRecord{})
+		n.expect("ab")
+		s.stop(old)
+		s.failOver(old, next)
+		n.expect("cd")
+		if n.peers.IsPrimary(serverAddr("a")) || n.peers.IsPrimary(serverAddr("b")) {
+			t.Error("an address of the former primary counts as the primary")
+		}
+		s.reboot(old, "ab")
+		n.expect("cd")
+		s.stop(next)
+		n.expect("")
+	})
+}
+
+func TestNameAlternatesBetweenAddressesOfOneInstance(t *testing.T) {
+	eachEngine(t, func(t *testing.T, s *namedService) {
+		s.primary("ab")
+		s.dns["db"] = "a"
+		n := s.node(PrimaryRecord{})
+		n.expect("ab")
+		for _, addr := range []string{"b", "a", "b"} {
+			s.point("db", addr)
+			for _, probed := range []string{"a", "b"} {
+				if n.probe(probed); n.up() != "ab" {
+					t.Fatalf("after the change to %s, the results are %v", addr, n.results)
+				}
+			}
+		}
+	})
+}
+
+func TestOnlyNameMovesBack(t *testing.T) {
+	for _, tt := range []struct {
+		name, engine string
+		change       func(s *namedService, old, next *Standing)
+		want         string
+	}{
+		{"copy", "postgres", func(*namedService, *Standing, *Standing) {}, "a"},
+		{"other server", "mysql", func(*namedService, *Standing, *Standing) {}, "a"},
+		{"other master", "redis", func(*namedService, *Standing, *Standing) {}, "a"},
+		{"promotion", "postgres", func(s *namedService, old, next *Standing) { s.failOver(old, next) }, "b"},
+		{"promotion", "redis", func(s *namedService, old, next *Standing) { s.failOver(old, next) }, "b"},
+		{"failover", "mysql", func(s *namedService, old, _ *Standing) { s.stop(old) }, "b"},
+		{"failure, and other data", "postgres", func(s *namedService, old, next *Standing) {
+			s.stop(old)
+			next.Identity, next.Lineage = 2, Lineage{System: 2, Timeline: 5}
+		}, "a"},
+		{"failure, and other data", "redis", func(s *namedService, old, _ *Standing) { s.stop(old) }, "a"},
+		{"failure, and other data", "mysql", func(s *namedService, old, next *Standing) {
+			s.stop(old)
+			next.GTIDs = MySQLOrigins("y:1-5", "y")
+		}, "a"},
+	} {
+		t.Run(tt.engine+" "+tt.name, func(t *testing.T) {
+			s := newNamedService(t, engines[tt.engine])
+			old := s.primary("a")
+			if tt.engine == "mysql" {
+				old.GTIDs = MySQLOrigins("x:1-5", "x")
+			}
+			s.dns["db"] = "a"
+			n := s.node(PrimaryRecord{})
+			n.expect("a")
+			tt.change(s, old, s.primary("b"))
+			n.blind = "b"
+			n.probe("a")
+			n.blind = ""
+			s.point("db", "b")
+			n.expect("b")
+
+			s.servers["a"] = old
+			s.point("db", "a")
+			n.expect("b")
+			s.now = s.now.Add(s.ttl)
+			n.expect("b") // no lookup has succeeded since
+			s.resolve()
+			n.expect(tt.want)
+			s.node(n.peers.Primary()).expect(tt.want)
+		})
+	}
 }
 
 func TestOnlyNameMoves(t *testing.T) {

@@ -31,7 +31,7 @@ func (p *Election) ReplicaState(addr netip.AddrPort, now time.Time) ReplicaState
 	if s == nil || !s.answered || s.gone {
 		return ReplicaState{}
 	}
-	if s.Everywhere || s.isTwin() || (s.claims && (!s.circular || addr == p.at)) {
+	if s.Everywhere || (s.claims && (!s.circular || cmp.Or(s.twinOf, addr) == p.at)) {
 		return ReplicaState{Role: failure.Primary}
 	}
 	fault := cmp.Or(p.divergenceFault(s), s.replicationFault(), p.sourceFault(s, now), p.historyFault(s))

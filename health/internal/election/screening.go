@@ -163,6 +163,7 @@ func (p *Election) screen(now time.Time) {
 			p.probeOthers(netip.AddrPort{}, now)
 		}
 	}
+	p.screenTwins()
 	p.recordCopies()
 }
 

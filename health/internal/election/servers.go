@@ -31,6 +31,8 @@ type Election struct {
 	at        netip.AddrPort   // location of the record's primary; see locate
 	primary   netip.AddrPort   // at, or zero if that server is fenced
 	writerAt  netip.AddrPort   // location of the writer's primary
+	run       uint32           // the running instance at primary; 0 = unknown
+	unchecked []netip.AddrPort // addresses that led to that instance when their checkers stopped
 	departed  *peer            // the primary, after its checker has stopped; may be nil
 	ended     endedHistories   // of the primary
 	confirmed bool             // all other servers have been probed since the primary came back
@@ -65,6 +67,8 @@ type Members struct {
 	Names []ServerName
 	// OnlyName is set if a single DNS name yields all servers.
 	OnlyName string
+	// TTL is how long a name server may cache an answer for OnlyName.
+	TTL time.Duration
 	// Lookup requests new lookups of the names, and may be nil. It must not block.
 	Lookup func()
 }
@@ -154,6 +158,7 @@ func (p *Election) removeFollower(addr netip.AddrPort, f *Follower) func() {
 			p.departed = s
 		}
 		if !s.kept {
+			p.rememberAddress(addr)
 			delete(p.servers, addr)
 			p.locate()
 		}
@@ -215,6 +220,7 @@ func (p *Election) SetMembers(m Members) {
 	now := time.Now()
 	before, waited := p.names, p.awaitsLookup(now)
 	completed := p.members.Incomplete && !m.Incomplete
+	waited = waited || p.nameHasMoved()
 	p.members = m
 	p.names = newDirectory(m)
 	p.locate()
@@ -343,7 +349,7 @@ func (p *Election) Observe(addr netip.AddrPort, o Observation, c Requirement) er
 	if s.deposed {
 		s.deposed = false
 		s.probeSoon()
-		if c.Want == failure.Primary && p.primary != addr {
+		if c.Want == failure.Primary && !p.isPrimary(addr) {
 			return &failure.RoleError{Reason: "is no longer the primary: the last one elected is " + upstream.Show(p.record.Addr)}
 		}
 		return failure.ErrUndecided
@@ -463,8 +469,6 @@ func (p *Election) judge(addr netip.AddrPort, c Requirement, now time.Time) erro
 	switch {
 	case s.Fault != nil:
 		return s.Fault
-	case s.isTwin():
-		return judgeTwin(s, c.Want)
 	case !s.eligible():
 		return p.refusal(s, c.Want)
 	case s.Everywhere:
@@ -479,7 +483,7 @@ func (p *Election) judge(addr netip.AddrPort, c Requirement, now time.Time) erro
 		if s.Role == failure.Primary {
 			reason += ": it replicates from another server, although read_only is off"
 		}
-		onlyLocked := addr == p.primary && s.ReadOnly && !s.bypassed && (!s.Replicates || p.record.Replicates)
+		onlyLocked := p.isPrimary(addr) && s.ReadOnly && !s.bypassed && (!s.Replicates || p.record.Replicates)
 		return &failure.RoleError{Reason: reason, Standby: failure.Replica, Responds: onlyLocked}
 	}
 	return p.judgeLag(s, c.MaxLag, now)
@@ -487,11 +491,12 @@ func (p *Election) judge(addr netip.AddrPort, c Requirement, now time.Time) erro
 
 // judgeClaim is judge for a server that claims to be the primary.
 func (p *Election) judgeClaim(addr netip.AddrPort, c Requirement, now time.Time) error {
-	err := p.verdict(addr, now)
-	if err == nil {
-		p.noteProgress(p.servers[addr].Position, c.MaxLag, now)
-		p.recordDirectory(p.servers[addr], now)
-		p.recordLead(p.servers[addr], now)
+	s, err := p.servers[addr], p.verdict(addr, now)
+	s.screening.verified = s.screening.verified || err == nil
+	if err == nil && !s.isTwin() {
+		p.noteProgress(s.Position, c.MaxLag, now)
+		p.recordDirectory(s, now)
+		p.recordLead(s, now)
 	}
 	if c.Want == failure.Primary {
 		return err
@@ -530,7 +535,7 @@ func (p *Election) Report(addr netip.AddrPort) ServerReport {
 		return ServerReport{Role: s.Role, Warning: "a state transfer or a backup lock may block writes, but no other server is synced"}
 	case !s.eligible():
 		return ServerReport{Role: s.Role, Warning: s.Warning}
-	case s.claims || s.Everywhere || s.isTwin():
+	case s.claims || s.Everywhere:
 		return ServerReport{Role: failure.Primary, Warning: s.Warning}
 	}
 	return ServerReport{Role: failure.Replica, Lag: s.behind, Warning: s.Warning}

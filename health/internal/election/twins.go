@@ -5,11 +5,13 @@ import (
 	"slices"
 
 	"github.com/weirlb/weir/health/internal/failure"
-	"github.com/weirlb/weir/upstream"
 )
 
 // Addresses that lead to one running instance are one server. One of them takes part in the election. The others are
-// its twins, and stand by until it fails.
+// its twins, and share its result.
+
+// maxUnchecked limits Election.unchecked.
+const maxUnchecked = 64
 
 // updateTwins finds the twins of writable servers. The lock is held.
 func (p *Election) updateTwins() {
@@ -49,11 +51,34 @@ func (p *Election) forgetTwins(s *peer) {
 
 func (s *peer) isTwin() bool { return s.twinOf.IsValid() }
 
-// judgeTwin returns the result of a twin's check.
-func judgeTwin(s *peer, want failure.Role) error {
-	reason := "is another address of " + upstream.Show(s.twinOf)
-	if want == failure.Primary {
-		return &failure.RoleError{Reason: reason, Standby: failure.Primary}
+// screenTwins gives each twin the verdict about the data of its server. The lock is held.
+func (p *Election) screenTwins() {
+	for _, s := range p.servers {
+		if o := p.servers[s.twinOf]; o != nil {
+			s.screening.verdict = o.screening.verdict
+		}
 	}
-	return &failure.RoleError{Reason: reason + ", which is not a replica", Serves: true, Standby: failure.Primary}
+}
+
+// IsPrimary reports whether an address leads to the recorded primary, as far as its last response shows.
+func (p *Election) IsPrimary(addr netip.AddrPort) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return addr == p.at || p.isPrimary(addr)
+}
+
+// isPrimary reports whether an address leads to the primary. The lock is held.
+func (p *Election) isPrimary(addr netip.AddrPort) bool {
+	if s := p.servers[addr]; s != nil && s.occupant.run != 0 {
+		return addr == p.primary || s.occupant.run == p.run
+	}
+	return addr == p.primary || slices.Contains(p.unchecked, addr)
+}
+
+// rememberAddress keeps isPrimary true for an address whose checker stops. The lock is held.
+func (p *Election) rememberAddress(addr netip.AddrPort) {
+	p.unchecked = slices.DeleteFunc(p.unchecked, func(o netip.AddrPort) bool { return o == addr })
+	if same(p.servers[addr].occupant.run, p.run) {
+		p.unchecked = append(p.unchecked[max(len(p.unchecked)+1-maxUnchecked, 0):], addr)
+	}
 }

@@ -25,6 +25,9 @@ func (p *Peers) Primary() election.PrimaryRecord { return p.election.Primary() }
 // PrimaryAddr returns the address at which this node finds the recorded primary. It is zero if none is recorded.
 func (p *Peers) PrimaryAddr() netip.AddrPort { return p.election.PrimaryAddr() }
 
+// IsPrimary reports whether an address leads to the recorded primary, which can have several.
+func (p *Peers) IsPrimary(addr netip.AddrPort) bool { return p.election.IsPrimary(addr) }
+
 // SetMembers replaces what is known about the servers of the service.
 func (p *Peers) SetMembers(m election.Members) { p.election.SetMembers(m) }
 

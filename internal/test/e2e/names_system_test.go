@@ -46,13 +46,11 @@ func TestOnlyNameMoves(t *testing.T) {
 	w.awaitUp(restored.Addr)
 	awaitEnd(t, session)
 
-	t.Log("a stale answer arrives")
+	t.Log("the name moves back")
+	session = beginTransaction(t, addressOf(t, w.WeirProcess, "writes"))
 	pointName(t, ns, "db", damaged.Addr)
-	w.problem(`weir primary \S+ ` + damaged.Addr)
-	w.awaitUp(restored.Addr)
-	w.restart()
-	w.followHint(damaged.Addr)
 	w.awaitUp(damaged.Addr)
+	awaitEnd(t, session)
 }
 
 // awaitUp waits until a server is the only one that gets writes.
@@ -89,10 +87,7 @@ func TestOneInstanceAtTwoAddresses(t *testing.T) {
 			server := start(t)
 			a, b := weirtest.NewFaultProxy(t, server), weirtest.NewFaultProxy(t, server)
 			w := startReplicated(t, check, a.Addr, b.Addr)
-			weirtest.Eventually(t, soon, func() bool { return len(w.writers()) == 1 }, "one address is used")
-			if w.writers()[0] == b.Addr {
-				a, b = b, a
-			}
+			weirtest.Eventually(t, soon, func() bool { return len(w.writers()) == 2 }, "both addresses are usable")
 			a.Kill()
 			w.awaitUp(b.Addr)
 		})

@@ -3,7 +3,6 @@ package simulation
 import (
 	"cmp"
 	"context"
-	"slices"
 	"time"
 
 	"github.com/weirlb/weir/admin"
@@ -259,14 +258,10 @@ func (w *world) moveName() {
 	w.permitOutage(ttl)
 	w.permit(ttl+w.detection(), staleWrite).on(old)
 	w.replacePrimary(next)
-	if w.kind == mysql && slices.Contains(w.left, next) { // it shows no promotion, and the primary still works
-		w.run(ttl + w.nextCheck())
-		w.choosePrimary()
-	}
-	w.left = append(w.left, old)
+	showsPromotion := w.kind != mysql
 	w.pass(30 * second)
 	w.expectClosed(old, isReader)
-	if w.oneIn(2) {
+	if w.oneIn(2) && showsPromotion { // otherwise it is a rollback
 		w.staleAnswer(old)
 	}
 	old.follow(next)

@@ -151,13 +151,12 @@ type world struct {
 	messages []*message
 
 	servers      []*server
-	primary      *server   // the rightful one; may be nil
-	staleAlias   *server   // the name server returns it instead of the primary; may be nil
-	left         []*server // the former primaries that the only name has left
-	acceptedLoss bool      // in an earlier episode
-	addrs        byte      // used so far
-	histories    int       // used so far
-	lookupCode   int       // of the name server
+	primary      *server // the rightful one; may be nil
+	staleAlias   *server // the name server returns it instead of the primary; may be nil
+	acceptedLoss bool    // in an earlier episode
+	addrs        byte    // used so far
+	histories    int     // used so far
+	lookupCode   int     // of the name server
 
 	restless    bool // weir restarts during incidents
 	sticky      bool // the service has a stick table

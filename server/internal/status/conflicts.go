@@ -3,6 +3,7 @@ package status
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/health"
@@ -26,7 +27,7 @@ func addConflict(l *problem.List, b *serverSymptom, pool *topology.PoolView) *ad
 		return l.Add(kind, serviceObject(b.service), b.name()+": "+b.check.Warning, affected(b.service))
 	}
 	if !hasOtherData(&b.check) {
-		if primary := soleServer(pool); primary != "" {
+		if primary := serversInUse(pool); primary != "" {
 			kind := problem.PrimaryConflict
 			kind.Hint = "if the fenced server is a former primary, back it up before it rejoins as a replica; if it is " +
 				"a separate database, remove it from the service; only if it has the latest data, run " + command
@@ -61,13 +62,14 @@ func hintMovedName(f *admin.Finding, b *serverSymptom, sources []*topology.Sourc
 	}
 }
 
-// soleServer names the server that gets all new clients of a pool, or returns "". The pool may be nil.
-func soleServer(pool *topology.PoolView) string {
+// serversInUse names the addresses that get the new clients of a pool, or returns "". The pool may be nil.
+func serversInUse(pool *topology.PoolView) string {
 	if pool == nil {
 		return ""
 	}
-	if inUse := pool.InUse(); len(inUse) == 1 {
-		return topology.ShowServer(inUse[0].Backend.Endpoint())
+	var names []string
+	for _, b := range pool.InUse() {
+		names = append(names, topology.ShowServer(b.Backend.Endpoint()))
 	}
-	return ""
+	return strings.Join(names, " and ")
 }

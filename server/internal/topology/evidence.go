@@ -23,9 +23,9 @@ func (p *Pool) Verdict(b *Backend, now time.Time) verdict.Verdict {
 		s.Conclusive, s.ChecksRole = c.Conclusive, c.Role() != ""
 	}
 	if s.CloseOnDown {
-		s.IsPrimary = p.wantsPrimary && p.peers.PrimaryAddr() == b.live.Addr()
+		s.IsPrimary = p.wantsPrimary && p.peers.IsPrimary(b.live.Addr())
 		s.Replaced = p.hasReplaced(b)
-		s.HasOther = s.ChecksRole && p.hasServerUp()
+		s.HasOther = s.ChecksRole && p.hasServerUp() && !p.hasOtherAddressUp(b)
 		s.HasFallback = s.ChecksRole && !s.HasOther && p.hasFallback()
 	}
 	return verdict.Decide(&e, now)
@@ -49,8 +49,10 @@ func (p *Pool) hasReplaced(b *Backend) bool {
 	if !p.wantsPrimary || p.peers.MultiWriter() {
 		return false
 	}
-	primary := p.peers.PrimaryAddr()
-	return p.hasServerUp() || (primary.IsValid() && primary != b.live.Addr())
+	if p.hasServerUp() {
+		return !p.hasOtherAddressUp(b)
+	}
+	return p.peers.PrimaryAddr().IsValid() && !p.peers.IsPrimary(b.live.Addr())
 }
 
 // hasFallback reports whether another service takes the new clients of a pool of replicas.

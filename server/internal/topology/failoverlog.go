@@ -83,6 +83,15 @@ func (f *failoverLog) addToHistory(next *upstream.Backend, now time.Time) {
 	f.history.Store(&PrimaryHistory{next.Addr(), now, h.Changes, h.Previous})
 }
 
+// changeAddress continues with another address of the same primary.
+func (f *failoverLog) changeAddress(next *upstream.Backend) {
+	if h := f.read(); h.Addr != next.Addr() {
+		h.Addr = next.Addr()
+		f.history.Store(&h)
+	}
+	f.last = next
+}
+
 // observe is called whenever the pool's primary may have changed.
 func (f *failoverLog) observe(p *Pool, now time.Time) {
 	title, current := primariesOf(p)
@@ -91,6 +100,9 @@ func (f *failoverLog) observe(p *Pool, now time.Time) {
 	case title == "":
 		f.last = nil
 	case len(current) == 1:
+		if f.last != nil && p.leadsToPrimary(current[0]) && p.peers.IsPrimary(f.last.Addr()) {
+			f.changeAddress(current[0].live)
+		}
 		f.addToHistory(current[0].live, now)
 		gap := now.Sub(cmp.Or(f.lostAt, now)).Round(time.Millisecond)
 		if f.last != nil && f.last.Addr() != current[0].live.Addr() {
@@ -142,8 +154,8 @@ func (f *failoverLog) impactOfReturn(b *Backend) string {
 	return f.outage
 }
 
-// primariesOf returns the servers that act as a pool's primary, and what to call them. title is empty if the pool
-// balances between its servers.
+// primariesOf returns the servers that act as a pool's primary, each by one address, and what to call them. title is
+// empty if the pool balances between its servers.
 func primariesOf(p *Pool) (title string, servers []*Backend) {
 	if o := p.Options(); o.ActiveStandby {
 		i := slices.IndexFunc(p.backends, func(b *Backend) bool { return b.live == o.Active })
@@ -156,8 +168,14 @@ func primariesOf(p *Pool) (title string, servers []*Backend) {
 		return "", nil
 	}
 	for _, b := range p.backends {
-		if b.live.Health() == upstream.Up {
+		if b.live.Health() != upstream.Up {
+			continue
+		}
+		switch i := slices.IndexFunc(servers, p.leadsToPrimary); {
+		case i < 0 || !p.leadsToPrimary(b):
 			servers = append(servers, b)
+		case b.live.Addr() == p.peers.PrimaryAddr():
+			servers[i] = b
 		}
 	}
 	return "primary", servers

@@ -60,7 +60,7 @@ func membersOf(p *Pool, want *plan.Pool) health.Members {
 		m.Entries = len(want.Endpoints) + len(p.sources)
 	}
 	if len(want.Endpoints) == 0 && len(p.sources) == 1 && want.ElectsPrimary() {
-		m.OnlyName = p.sources[0].dnsName()
+		m.OnlyName, m.TTL = p.sources[0].dnsName(), p.sources[0].ttl.longest
 	}
 	return m
 }

@@ -1,9 +1,9 @@
 package topology
 
 import (
-	"cmp"
 	"iter"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
@@ -122,13 +122,13 @@ func (h primariesHost) Collected(entries primaries.Entries) {
 	// A former primary that is no longer listed, or whose pool is removed, has no health check to close its sessions.
 	for _, item := range t.drains.draining {
 		if b := item.backend; b != nil {
-			want, primary := t.plan.Pool(b.service), t.pools[b.service].primaryAddr(entries[b.service].Record)
-			if want.ElectsPrimary() && want.Options.CloseOnDown && primary.IsValid() && primary != b.live.Addr() {
+			want, p := t.plan.Pool(b.service), t.pools[b.service]
+			if want.ElectsPrimary() && want.Options.CloseOnDown && p.isOther(entries[b.service].Record, b) {
 				t.closer.closeBackend(b, accesslog.BackendDown, item.cause()+otherPrimary)
 			}
 		} else if p := item.pool; p != nil && (p.Options().CloseOnDown || p.Options().ActiveStandby) {
 			for _, b := range p.backends {
-				if b.live.Active() > 0 && p.usesOther(t.pools[p.service].primaryAddr(entries[p.service].Record), b) {
+				if b.live.Active() > 0 && p.usesOneServer() && t.pools[p.service].isOther(entries[p.service].Record, b) {
 					t.closer.closeBackend(b, accesslog.BackendDown, item.cause()+otherPrimary)
 				}
 			}
@@ -136,18 +136,32 @@ func (h primariesHost) Collected(entries primaries.Entries) {
 	}
 }
 
-// primaryAddr returns where a pool, which may be nil, finds the primary or the active server of its record.
-func (p *Pool) primaryAddr(r health.PrimaryRecord) netip.AddrPort {
-	if p == nil || !p.wantsPrimary || p.peers.MultiWriter() || p.peers.Primary().Term != r.Term {
-		return r.Addr
+// isOther reports whether a record names another primary or active server than b. The pool may be nil.
+func (p *Pool) isOther(r health.PrimaryRecord, b *Backend) bool {
+	if p == nil || !p.elects() || p.peers.Primary().Since != r.Since {
+		return r.Addr.IsValid() && r.Addr != b.live.Addr()
 	}
-	return cmp.Or(p.peers.PrimaryAddr(), r.Addr)
+	return !p.peers.IsPrimary(b.live.Addr())
 }
 
-// usesOther reports whether the pool may use only the recorded server, and b is another server.
-func (p *Pool) usesOther(recorded netip.AddrPort, b *Backend) bool {
-	elects := p.wantsPrimary && p.peers.Primary().Addr.IsValid() && !p.peers.MultiWriter()
-	return (elects || p.Options().ActiveStandby) && recorded.IsValid() && recorded != b.live.Addr()
+// elects reports whether the pool's role checks have recorded a single primary.
+func (p *Pool) elects() bool {
+	return p.wantsPrimary && p.peers.Primary().Addr.IsValid() && !p.peers.MultiWriter()
+}
+
+// usesOneServer reports whether the pool may use only the recorded server.
+func (p *Pool) usesOneServer() bool { return p.elects() || p.Options().ActiveStandby }
+
+// leadsToPrimary reports whether a backend is an address of the primary. The pool may be nil.
+func (p *Pool) leadsToPrimary(b *Backend) bool {
+	return p != nil && p.elects() && p.peers.IsPrimary(b.live.Addr())
+}
+
+// hasOtherAddressUp reports whether b leads to the primary, and the pool can use that server at another address.
+func (p *Pool) hasOtherAddressUp(b *Backend) bool {
+	return p.leadsToPrimary(b) && slices.ContainsFunc(p.backends, func(o *Backend) bool {
+		return o != b && o.live.Health() == upstream.Up && p.peers.IsPrimary(o.live.Addr())
+	})
 }
 
 // setStandby applies the plan's settings, which may be nil. They take effect with the pool's next update.

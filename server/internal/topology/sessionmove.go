@@ -20,7 +20,7 @@ func (a *applier) backendAfterMove(old *upstream.Backend, pools []*upstream.Pool
 		if b == nil || (len(pools) > 1 && p.wantsPrimary != from.wantsPrimary) {
 			continue
 		}
-		if b.live.Health() == upstream.Down || p.usesOther(p.primaryAddr(a.t.primaries.Record(p.service)), b) {
+		if b.live.Health() == upstream.Down || (p.usesOneServer() && p.isOther(a.t.primaries.Record(p.service), b)) {
 			continue
 		}
 		if b.check.Role() != "" && b.live.Health() == upstream.Unknown {

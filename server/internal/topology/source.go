@@ -25,11 +25,24 @@ type source struct {
 	heldUntil time.Time               // until when the predecessor's result outlasts empty results
 	exact     bool                    // servers that a result omits have stopped, so none is kept
 	status    discovery.Status        // from the last update
-	refresh   func()                  // starts a lookup at once; nil if not supported
-	cancel    context.CancelFunc      // nil if the source is stopped or is a provider
-	twins     twins                   // in the last result
+	ttl       recentTTL
+	refresh   func()             // starts a lookup at once; nil if not supported
+	cancel    context.CancelFunc // nil if the source is stopped or is a provider
+	twins     twins              // in the last result
 	done      chan struct{}
 	shown     *SourceView // as last published; nil if it has to be built again
+}
+
+// recentTTL estimates the TTL of a DNS record. A caching name server reports only the time that remains.
+type recentTTL struct {
+	longest time.Duration // of the answers that may still be cached
+	until   time.Time     // when the answer with that TTL expires
+}
+
+func (r *recentTTL) note(s discovery.Status) {
+	if s.Outcome == discovery.OK && (s.TTL >= r.longest || s.Answered.After(r.until)) {
+		*r = recentTTL{s.TTL, s.Answered.Add(s.TTL)}
+	}
 }
 
 // awaitsFirstLookup reports whether the source is running and has not finished a lookup, successful or not.

@@ -105,6 +105,7 @@ func (m *SourceManager) updateSource(p *Pool, s *source, u discovery.Update, now
 	before := s.status
 	c = sourceChange{key: p.service, source: s, before: before}
 	s.status = u.Status
+	s.ttl.note(u.Status)
 	// The first empty results may be errors, so inherited backends survive them. A file yields only one result.
 	early := u.Status.Counters.Empty < 2 || (s.resolver != nil && now.Before(s.heldUntil))
 	firstEmpty := s.plan.File == "" && u.Status.Outcome == discovery.Empty && early

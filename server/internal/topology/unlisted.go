@@ -19,7 +19,8 @@ const omitted = "discovery no longer lists"
 // drainOmitted is drain for a backend that a source no longer lists.
 func (d *Drainer) drainOmitted(p *Pool, s *source, b *Backend, now time.Time) *draining {
 	fromDNS := s.resolver != nil && !s.adopted[b.live.Addr()]
-	if !fromDNS || d.keeps(b.service) || !d.allowsUnlisted(p) || d.inKernel(p) {
+	allowed := d.allowsUnlisted(p) || (d.allowsAddress(p, b) && p.hasServerUp())
+	if !fromDNS || d.keeps(b.service) || !allowed || d.inKernel(p) {
 		item := d.drain(b, now)
 		item.loss = omitted
 		return item
@@ -39,6 +40,11 @@ func (d *Drainer) allowsUnlisted(p *Pool) bool {
 	}
 	// A database fails over by changing its name. A replaced process does not learn of later servers.
 	return !p.Protocol().Database || (len(p.backends) == 0 && !d.phase().Replaced())
+}
+
+// allowsAddress reports whether an unlisted backend keeps its sessions because it is an address of the primary.
+func (d *Drainer) allowsAddress(p *Pool, b *Backend) bool {
+	return !d.plan().CloseRemoved && p.leadsToPrimary(b)
 }
 
 // inKernel reports whether the kernel forwards the datagrams of a pool. It would not notice a dead server.
@@ -66,7 +72,7 @@ func (d *Drainer) reviewUnlisted(item *draining, now time.Time) {
 	}
 	isSource := func(s *source) bool { return s.plan.Name() == item.source }
 	switch p := d.pools[b.service]; {
-	case !d.allowsUnlisted(p) || !slices.ContainsFunc(p.sources, isSource):
+	case !(d.allowsUnlisted(p) || d.allowsAddress(p, b)) || !slices.ContainsFunc(p.sources, isSource):
 		item.endUnlisted()
 		item.from = control.Later(now, d.trialEnd)
 		item.until = item.from.Add(d.gracePeriod())
