@@ -64,13 +64,16 @@ func (c *Config) DefaultsToHRW(service string, mysql bool) bool {
 
 // needsHash reports whether the strategy wrr would misdirect cancel requests, and hrw would not.
 func (l *LoadBalancer) needsHash(name string, mysql bool) bool {
-	if l.Strategy != "wrr" || l.HashKey != "sourceIP" || l.sticks() || l.usesOneServer() {
+	standby := l.ActiveStandby != nil && *l.ActiveStandby
+	if l.Strategy != "wrr" || l.HashKey != "sourceIP" || l.sticks() || standby {
 		return false
 	}
-	readsReplicas := l.hasRole() && l.HealthCheck.Role == "replica"
 	isName := func(s Server) bool { host, _ := s.HostPort(); return host != "" } // it may have several addresses
-	maySpread := l.spreads() || objectid.HasProvider(name) || slices.ContainsFunc(l.Servers, isName)
-	return (mysql || readsReplicas || l.suggestsMySQL(name)) && maySpread
+	mayGrow := len(l.Discovery) > 0 || objectid.HasProvider(name) || slices.ContainsFunc(l.Servers, isName)
+	if l.hasRole() && l.HealthCheck.Role == "primary" { // it may be behind several poolers
+		return mayGrow || len(l.Servers) > 1
+	}
+	return (mysql || l.hasRole() || l.suggestsMySQL(name)) && (mayGrow || l.spreads())
 }
 
 // checkMySQL warns of services that distribute the connections of one client

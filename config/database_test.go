@@ -60,7 +60,7 @@ func TestDefaultsToHRW(t *testing.T) {
 		two + ", strategy: wrr":         false,
 		two + ", activeStandby: true":   false,
 		two + ", hashKey: sourceIPPort": false,
-		two + ", healthCheck: { type: mysql, role: primary }":    false,
+		two + ", healthCheck: { type: mysql, role: primary }":    true,
 		two + ", healthCheck: { type: postgres }":                false,
 		two + ", healthCheck: { type: postgres, role: replica }": true,
 		`servers: [ { address: "db.example.com:3306" } ]`:        true,

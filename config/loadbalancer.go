@@ -11,7 +11,7 @@ import (
 
 // LoadBalancer is a TCP service that has servers.
 type LoadBalancer struct {
-	Strategy           string              `yaml:"strategy" strategies:"l4" provider:"yes" kernel:"strategy" doc:"Load-balancing algorithm. The default is hrw for several MySQL servers, and with role: replica, so that cancel requests reach their session."`
+	Strategy           string              `yaml:"strategy" strategies:"l4" provider:"yes" kernel:"strategy" doc:"Load-balancing algorithm. The default is hrw for several MySQL servers, and with a role check, so that cancel requests reach their session."`
 	HashKey            string              `yaml:"hashKey" enum:"sourceIP|sourceIPPort|sni" provider:"yes" kernel:"sourceIP|sourceIPPort" doc:"Value that identifies a client for stickTable and for the strategies maglev and hrw."`
 	HashServerPort     *bool               `yaml:"hashServerPort" provider:"yes" kernel:"yes" doc:"Whether maglev and hrw identify a server by its port as well as its IP address. With false, services with the same hosts send a client to the same host. Default: true, or false for services that hash sourceIP and list the same IP address with different ports."`
 	StickTable         string              `yaml:"stickTable" secret:"no" provider:"yes" kernel:"offload" doc:"Name of an entry of stickTables. A known client returns to its server, and the strategy chooses for new clients."`

@@ -201,8 +201,11 @@ func (t *Translation) keepRoundRobin(output []byte) (changed bool) {
 	if err != nil { // the command reports it
 		return false
 	}
-	for name := range cfg.TCP.Services {
+	for name, s := range cfg.TCP.Services {
 		if !cfg.DefaultsToHRW(name, false) {
+			continue
+		}
+		if h := s.LoadBalancer.HealthCheck; h != nil && h.Role == "primary" { // it has one server in use
 			continue
 		}
 		changed = true
