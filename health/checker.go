@@ -109,7 +109,6 @@ type Checker struct {
 	causeAt time.Time // when onCause was last called
 
 	delay probeDelay
-	slow  slowServer
 }
 
 // ProbeSchedule lets checkers on several nodes share the probes of one backend. The zero value is for a checker that
@@ -380,14 +379,9 @@ func (c *Checker) probe(ctx context.Context, late time.Duration, turn time.Time)
 	if changed {
 		s.Since = end
 	}
-	c.slow.note(s, old, c.options)
+	s.Slow = slowAfter(s, old, c.options)
 	c.addDetails(s, old)
-	if excuse != "" {
-		s.Warning = excuse
-	}
-	if limit.Reached.Load() && excuse == "" && !s.Conflict && !s.Rejected && !s.MayRefuseWrites() {
-		s.Warning = limitWarning
-	}
+	s.Warning = s.warningAfter(excuse, limit.Reached.Load())
 	c.status.Store(s) // before the callbacks, which may read it
 	if c.onWarn != nil && s.Warning != "" && s.Warning != old.Warning {
 		c.onWarn(*s)
@@ -466,7 +460,7 @@ func (c *Checker) observe(s streak, result outcome.Outcome) (next streak, change
 func (c *Checker) runProber(ctx context.Context, req protocol.Request) error {
 	o := &c.options
 	req.Addr, req.Detection = c.backend.Addr(), o.detectionTime()
-	limit, timeout := o.Timeout, c.slow.timeout(c.status.Load(), *o, time.Now())
+	limit, timeout := o.Timeout, probeTimeout(c.status.Load(), *o, time.Now())
 	if o.Pace != nil {
 		limit, req.Delayed = c.delay.begin(&o.Pace.delays, o.Timeout), c.delay.excuses
 		defer c.delay.end()

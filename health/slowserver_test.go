@@ -36,16 +36,17 @@ func TestSlowServer(t *testing.T) {
 		resumed Status
 		want    []string
 	}{
-		"always slow":         {speeds: "s", want: []string{"1.5s up"}},
-		"exact timeout":       {speeds: "s", exact: true, want: []string{"1s" + short}},
-		"often slow":          {speeds: "sffssssfs", want: []string{"1.5s up"}},
-		"becomes slow":        {speeds: "fs", want: []string{"0s up", "5s" + short, "9s up"}},
-		"fast, hangs":         {speeds: "fh", want: []string{"0s up", "5s" + short}},
-		"fast, pauses, hangs": {speeds: "fhhhsfh", want: []string{"0s up", "5s" + short, "7.5s up", "12.5s" + short}},
-		"slow, hangs":         {speeds: "sh", want: []string{"1.5s up", "8s" + long}},
-		"slow long ago":       {speeds: "s" + strings.Repeat("f", slowMemory) + "h", want: []string{"1.5s up", "1m5s" + short}},
-		"slow after a hang":   {speeds: "hhhhhhs", want: []string{"2s" + long, "15s up"}},
-		"reload or upgrade":   {speeds: "s", resumed: Status{Health: upstream.Up, Duration: 1500 * time.Millisecond}},
+		"always slow":                    {speeds: "s", want: []string{"1.5s up"}},
+		"exact timeout":                  {speeds: "s", exact: true, want: []string{"1s" + short}},
+		"often slow":                     {speeds: "sffssssfs", want: []string{"1.5s up"}},
+		"becomes slow":                   {speeds: "fs", want: []string{"0s up", "5s" + short, "9s up"}},
+		"fast, hangs":                    {speeds: "fh", want: []string{"0s up", "5s" + short}},
+		"fast, pauses, hangs":            {speeds: "fhhhsfh", want: []string{"0s up", "5s" + short, "7.5s up", "12.5s" + short}},
+		"slow, hangs":                    {speeds: "sh", want: []string{"1.5s up", "8s" + long}},
+		"slow long ago":                  {speeds: "s" + strings.Repeat("f", slowMemory) + "h", want: []string{"1.5s up", "1m5s" + short}},
+		"slow after a hang":              {speeds: "hhhhhhs", want: []string{"2s" + long, "15s up"}},
+		"recently slow, then an upgrade": {speeds: "s", resumed: Status{Health: upstream.Up, Slow: 1}},
+		"reload or upgrade":              {speeds: "s", resumed: Status{Health: upstream.Up, Duration: 1500 * time.Millisecond}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			weirtest.Bubble(t, func(t *testing.T) {

@@ -15,33 +15,37 @@ import (
 const limitWarning = "it has reached its connection limit, and refuses new clients"
 
 // Status is an immutable snapshot, replaced after every probe. The zero value means that the backend was never probed.
+// It is the whole state of a Checker, and an upgrade passes it on as JSON.
 type Status struct {
-	Health   upstream.Health
-	Since    time.Time       // time of the last change of Health; zero while Unknown
-	At       time.Time       // start of the last probe; zero = none yet
-	Duration time.Duration   // of the last probe
-	Err      error           // of the last probe; nil = success
-	Outcome  outcome.Outcome // the meaning of Err
-	Extra    bool            // the last probe was an extra probe whose failure does not count; see ProbeSoon
-	Streak   int             // consecutive probes with the result of the last, except failed extra probes
-	Late     time.Duration   // delay of the last probe after its scheduled time
-	Probes   uint64          // total
-	Failures uint64          // total
+	Health   upstream.Health `json:"health"`
+	Since    time.Time       `json:"since"`            // time of the last change of Health; zero while Unknown
+	At       time.Time       `json:"at"`               // start of the last probe; zero = none yet
+	Duration time.Duration   `json:"duration"`         // of the last probe
+	Err      error           `json:"-"`                // of the last probe; nil = success
+	Outcome  outcome.Outcome `json:"outcome,omitzero"` // the meaning of Err
+	Extra    bool            `json:"extra,omitempty"`  // the last probe was an extra probe whose failure does not count; see ProbeSoon
+	Streak   int             `json:"streak"`           // consecutive probes with the result of the last, except failed extra probes
+	Late     time.Duration   `json:"late,omitempty"`   // delay of the last probe after its scheduled time
+	Probes   uint64          `json:"-"`                // in this process
+	Failures uint64          `json:"-"`                // in this process
 
 	// FailingSince is the start of the first failed probe since the backend last passed a probe and was up; zero = none.
-	FailingSince time.Time
+	FailingSince time.Time `json:"failingSince,omitzero"`
 
-	Role     Role          // that the server has reported to a role check; empty = unknown
-	Lag      time.Duration // of a replica
-	Conflict bool          // the server claims to be the primary, but is not accepted as such; Err says why
-	Warning  string        // a problem that an operator should fix; empty = none
-	Standby  bool          // the server is healthy, and fails the check only because it has the other role
-	Rejected bool          // the server has rejected the last login; Warning says why
+	Role     Role          `json:"role,omitempty"`     // that the server has reported to a role check; empty = unknown
+	Lag      time.Duration `json:"lag,omitempty"`      // of a replica
+	Conflict bool          `json:"conflict,omitempty"` // the server claims to be the primary, but is not accepted as such; Err says why
+	Warning  string        `json:"warning,omitempty"`  // a problem that an operator should fix; empty = none
+	Standby  bool          `json:"standby,omitempty"`  // the server is healthy, and fails the check only because it has the other role
+	Rejected bool          `json:"rejected,omitempty"` // the server has rejected the last login; Warning says why
 
-	Replication Replication // of a replica
-	HasResolved bool        // a name server has at some time resolved the query of a check without a name
+	Replication Replication `json:"replication,omitzero"`  // of a replica
+	HasResolved bool        `json:"hasResolved,omitempty"` // a name server has at some time resolved the query of a check without a name
 
-	Agent AgentState // as of the last poll, which is independent of the probes
+	Agent AgentState `json:"agent,omitzero"` // as of the last poll, which is independent of the probes
+
+	// Slow is the number of fast responses after which the server no longer needs Options.SlowTimeout.
+	Slow int `json:"slow,omitempty"`
 }
 
 // Ended returns when the last probe ended; zero = none yet.
@@ -88,3 +92,15 @@ func (s Status) AtConnectionLimit() bool { return s.Warning == limitWarning }
 
 // MayRefuseWrites reports whether Warning is about a primary that passes the check, but may refuse all writes.
 func (s Status) MayRefuseWrites() bool { return strings.HasPrefix(s.Warning, protocol.WritesAtRisk) }
+
+// warningAfter returns the most important warning. excuse is the result of excuseOf, and full says that the server is at
+// its connection limit.
+func (s Status) warningAfter(excuse string, full bool) string {
+	switch {
+	case excuse != "":
+		return excuse
+	case full && !s.Conflict && !s.Rejected && !s.MayRefuseWrites():
+		return limitWarning
+	}
+	return s.Warning
+}

@@ -22,19 +22,19 @@ func (c DataCopies) merge(o DataCopies) DataCopies {
 	return union
 }
 
-// recordCopies records the listed servers that have the data. The lock is held.
-func (p *Election) recordCopies() {
-	if !p.members.Discovered || p.writer.Addr.IsValid() || p.writer.Data.ID != 0 {
+// recordCopies records the listed servers that have the data.
+func (p *core) recordCopies() {
+	if !p.members.Discovered || p.Writer.Addr.IsValid() || p.Writer.Data.ID != 0 {
 		return
 	}
-	r := p.record
+	r := p.Record
 	instances := make(map[uint32]bool)
-	for addr, s := range p.servers {
+	for addr, s := range p.Servers {
 		hasEvidence := s.Identity != 0 || s.Instance != 0 || s.Transactions != 0
 		if !hasEvidence || !s.responds() || !s.eligible() || !p.listed(addr) {
 			continue
 		}
-		instances[cmp.Or(s.occupant.run, addressChecksum(addr))] = true
+		instances[cmp.Or(s.Occupant.Run, addressChecksum(addr))] = true
 		found := DataCopies{Most: uint8(min(len(instances), len(r.Data.Copies.Servers)))}
 		found.Servers[0], found.Servers[1] = addressChecksum(addr), p.nameAt(addr, 0)
 		r.Data.Copies = r.Data.Copies.merge(found)
@@ -43,9 +43,8 @@ func (p *Election) recordCopies() {
 }
 
 // copiesDropped reports whether discovery lists fewer servers than have had the data, although they are still
-// configured and the service has not moved to new servers. at is the location of the record's primary. The lock is
-// held.
-func (p *Election) copiesDropped(r PrimaryRecord, at netip.AddrPort) bool {
+// configured and the service has not moved to new servers. at is the location of the record's primary.
+func (p *core) copiesDropped(r PrimaryRecord, at netip.AddrPort) bool {
 	m, copies := p.members, r.Data.Copies
 	expected := int(copies.Most)
 	hasGroup := slices.ContainsFunc(m.Names, func(n ServerName) bool { return p.isGroup(nameChecksum(n.Name)) })

@@ -53,7 +53,7 @@ func TestDiscoveryDropsServersWithTheData(t *testing.T) {
 				n.expect("a")
 				n = restart(n.peers.Primary(), tt.after, db.empty, db.clone)
 				n.expect(tt.want)
-				check(t, n.peers.appoint(serverAddr(tt.after[:1]), s.tick()), "")
+				check(t, n.peers.Appoint(serverAddr(tt.after[:1])), "")
 				n.expect(tt.after[:1])
 			})
 		}

@@ -21,7 +21,7 @@ import (
 //  3. If the primary is gone or has become a replica, the only claimant without a fence takes over, and the former primary is fenced. If
 //     there are several, none gets connections (fillVacancy).
 //
-// A fence is lifted when its server is seen as a replica. All functions here require the lock.
+// A fence is lifted when its server is seen as a replica.
 
 const (
 	// confirmTimeout is how long a primary that comes back waits for probes of the other servers, one of which may have been promoted.
@@ -31,13 +31,13 @@ const (
 )
 
 // resolve applies the rules, and has the servers probed whose result has changed.
-func (p *Election) resolve(now time.Time) {
+func (p *core) resolve(now time.Time) {
 	p.update(now)
 	p.probeChanged(now)
 }
 
 // update applies the rules.
-func (p *Election) update(now time.Time) {
+func (p *core) update(now time.Time) {
 	p.recordGroups()
 	p.locate()
 	elects := !p.members.Incomplete && len(p.sentinel.Servers) == 0
@@ -57,11 +57,9 @@ func (p *Election) update(now time.Time) {
 	if !elects {
 		return
 	}
-	p.contested = nil
+	p.Contested = nil
 	if p.awaitsLookup(now) {
-		if p.members.Lookup != nil {
-			p.members.Lookup()
-		}
+		p.effects.lookup = true
 		return
 	}
 	p.recordLocations(now)
@@ -69,53 +67,53 @@ func (p *Election) update(now time.Time) {
 	if next := p.successor(claimants); next.IsValid() {
 		p.elect(next, now)
 	}
-	if current := p.servers[p.primary]; current != nil && current.claims {
+	if current := p.Servers[p.Primary]; current != nil && current.Claims {
 		p.defend(current, claimants, now)
-	} else if !p.multiWriter { // a server outside of a working Galera cluster must not take over
+	} else if !p.MultiWriter { // a server outside of a working Galera cluster must not take over
 		p.fillVacancy(claimants, now)
 	}
 }
 
 // probeChanged has the servers probed whose last result is outdated.
-func (p *Election) probeChanged(now time.Time) {
-	for addr, s := range p.servers {
-		if s.claims && s.verdict != "" && s.verdict != fmt.Sprint(p.verdict(addr, now)) {
-			s.verdict = ""
+func (p *core) probeChanged(now time.Time) {
+	for addr, s := range p.Servers {
+		if s.Claims && s.result != "" && s.result != fmt.Sprint(p.verdict(addr, now)) {
+			s.result = ""
 			s.probeSoon()
 		}
 	}
 }
 
 // claimants returns one address of each server that claims the role, in order.
-func (p *Election) claimants() []netip.AddrPort {
+func (p *core) claimants() []netip.AddrPort {
 	return slices.DeleteFunc(p.addrs(), func(addr netip.AddrPort) bool {
-		s := p.servers[addr]
-		return !s.claims || s.isTwin()
+		s := p.Servers[addr]
+		return !s.Claims || s.isTwin()
 	})
 }
 
 // listed reports whether the configuration or discovery lists a server.
-func (p *Election) listed(addr netip.AddrPort) bool {
+func (p *core) listed(addr netip.AddrPort) bool {
 	if p.members.Listed == nil {
-		return p.servers[addr] != nil
+		return p.Servers[addr] != nil
 	}
 	return slices.Contains(p.members.Listed, addr)
 }
 
 // probedSince reports whether all servers have been probed, and those other than skip that have a checker also since a time.
-func (p *Election) probedSince(t time.Time, skip *peer) bool {
-	for _, s := range p.servers {
-		if s.probed.IsZero() || (s != skip && s.follower != nil && s.probed.Before(t)) {
+func (p *core) probedSince(t time.Time, skip *peer) bool {
+	for _, s := range p.Servers {
+		if s.Probed.IsZero() || (s != skip && s.checked && s.Probed.Before(t)) {
 			return false
 		}
 	}
-	return !slices.ContainsFunc(p.members.Listed, func(addr netip.AddrPort) bool { return p.servers[addr] == nil })
+	return !slices.ContainsFunc(p.members.Listed, func(addr netip.AddrPort) bool { return p.Servers[addr] == nil })
 }
 
 // successor returns a claimant that was promoted from the primary, or zero.
-func (p *Election) successor(claimants []netip.AddrPort) (next netip.AddrPort) {
+func (p *core) successor(claimants []netip.AddrPort) (next netip.AddrPort) {
 	for _, addr := range claimants {
-		if p.succeeds(addr) && (!next.IsValid() || p.servers[addr].Lineage.follows(p.servers[next].Lineage)) {
+		if p.succeeds(addr) && (!next.IsValid() || p.Servers[addr].Lineage.follows(p.Servers[next].Lineage)) {
 			next = addr
 		}
 	}
@@ -123,29 +121,29 @@ func (p *Election) successor(claimants []netip.AddrPort) (next netip.AddrPort) {
 }
 
 // succeeds reports whether a server was promoted from the primary, and has not been fenced since.
-func (p *Election) succeeds(addr netip.AddrPort) bool {
-	s, f := p.servers[addr], p.fence(addr)
+func (p *core) succeeds(addr netip.AddrPort) bool {
+	s, f := p.Servers[addr], p.fence(addr)
 	fenced := f.Kind != Lifted && (f.Claim == 0 || f.Claim == s.Lineage.claim())
-	return addr != p.at && s.missed == 0 && !fenced && p.descends(s)
+	return addr != p.At && s.Missed == 0 && !fenced && p.descends(s)
 }
 
 // descends reports whether the data of a server show that it was promoted from the primary. A Redis replica that restarts as a master
 // from its snapshot also names the primary as its parent, so that alone counts only if the primary has stopped or restarted.
-func (p *Election) descends(s *peer) bool {
-	last, current := p.record.Lineage, p.servers[p.at]
+func (p *core) descends(s *peer) bool {
+	last, current := p.Record.Lineage, p.Servers[p.At]
 	switch {
 	case s.Lineage.follows(last):
 		return true
 	case s.Parent == 0:
 		return false
 	case s.provesPromotion():
-		return s.Parent == last.History || p.ended.recent(s.Parent, s.heard)
+		return s.Parent == last.History || p.Ended.recent(s.Parent, s.Heard)
 	}
-	return s.Parent == last.History && current != nil && (current.gone || (current.answered && current.Lineage.History != last.History))
+	return s.Parent == last.History && current != nil && (current.Gone || (current.Answered && current.Lineage.History != last.History))
 }
 
 // provesPromotion reports whether a server is known to have been promoted while it ran.
-func (s *peer) provesPromotion() bool { return s.PromotedLive || !s.promoted.IsZero() }
+func (s *peer) provesPromotion() bool { return s.PromotedLive || !s.Promoted.IsZero() }
 
 // supersedes reports whether the data of two claimants show that s was promoted later.
 func (s *peer) supersedes(o *peer) bool {
@@ -163,30 +161,30 @@ func (s *peer) lacksGTIDsOf(o *peer) bool {
 }
 
 // defend handles the other claimants while the primary claims the role.
-func (p *Election) defend(current *peer, claimants []netip.AddrPort, now time.Time) {
+func (p *core) defend(current *peer, claimants []netip.AddrPort, now time.Time) {
 	for _, addr := range claimants {
-		switch s := p.servers[addr]; {
-		case s == current || s.circular || p.fence(addr).Kind != Lifted:
+		switch s := p.Servers[addr]; {
+		case s == current || s.Circular || p.fence(addr).Kind != Lifted:
 		case current.supersedes(s):
 			p.setFence(addr, Replaced, now)
-		case current.tenure.After(s.absent) && !s.merelyStopped(current):
-			p.contested = append(p.contested, addr)
-		case !current.heard.Before(s.since):
+		case current.Tenure.After(s.Absent) && !s.merelyStopped(current):
+			p.Contested = append(p.Contested, addr)
+		case !current.Heard.Before(s.Since):
 			p.setFence(addr, Rival, now)
 		}
 	}
-	if len(p.contested) > 0 {
-		p.contested = append(p.contested, p.at)
-		slices.SortFunc(p.contested, netip.AddrPort.Compare)
+	if len(p.Contested) > 0 {
+		p.Contested = append(p.Contested, p.At)
+		slices.SortFunc(p.Contested, netip.AddrPort.Compare)
 		return
 	}
-	p.confirmed = p.confirmed || (current.missed == 0 && p.probedSince(current.since, current))
-	r := p.record
-	if !p.confirmed || (r.Lineage == current.Lineage && r.Replicates == current.Replicates) {
+	p.Confirmed = p.Confirmed || (current.Missed == 0 && p.probedSince(current.Since, current))
+	r := p.Record
+	if !p.Confirmed || (r.Lineage == current.Lineage && r.Replicates == current.Replicates) {
 		return
 	}
 	if r.Lineage.History != current.Lineage.History {
-		p.written = nil // offsets start again
+		p.Written = nil // offsets start again
 		r.Directory.Written = 0
 	}
 	r.Lineage, r.Replicates, r.Revision = current.Lineage, current.Replicates, nextVersion(r.Revision, now)
@@ -194,24 +192,24 @@ func (p *Election) defend(current *peer, claimants []netip.AddrPort, now time.Ti
 }
 
 // fillVacancy elects a primary if there is none and the choice is clear.
-func (p *Election) fillVacancy(claimants []netip.AddrPort, now time.Time) {
-	current := p.servers[p.primary]
-	if !p.probedSince(time.Time{}, nil) || (current != nil && !current.gone && !current.answered) {
+func (p *core) fillVacancy(claimants []netip.AddrPort, now time.Time) {
+	current := p.Servers[p.Primary]
+	if !p.probedSince(time.Time{}, nil) || (current != nil && !current.Gone && !current.Answered) {
 		return
 	}
 	eligible := slices.DeleteFunc(slices.Clone(claimants), func(addr netip.AddrPort) bool { return p.objection(addr, now) != "" })
 	best := slices.DeleteFunc(slices.Clone(eligible), func(addr netip.AddrPort) bool {
-		return slices.ContainsFunc(eligible, func(other netip.AddrPort) bool { return p.servers[other].outranks(p.servers[addr]) })
+		return slices.ContainsFunc(eligible, func(other netip.AddrPort) bool { return p.Servers[other].outranks(p.Servers[addr]) })
 	})
 	if len(best) == 0 {
 		return
 	}
-	if len(best) > 1 && slices.ContainsFunc(best, func(addr netip.AddrPort) bool { return !p.servers[addr].MultiPrimary }) {
-		p.contested = eligible
+	if len(best) > 1 && slices.ContainsFunc(best, func(addr netip.AddrPort) bool { return !p.Servers[addr].MultiPrimary }) {
+		p.Contested = eligible
 		return
 	}
 	// That the primary is a replica must be more recent than the claim.
-	if next := p.servers[best[0]]; next.missed > 0 || (current != nil && !current.gone && current.probed.Before(next.since)) {
+	if next := p.Servers[best[0]]; next.Missed > 0 || (current != nil && !current.Gone && current.Probed.Before(next.Since)) {
 		return
 	}
 	p.elect(best[0], now)
@@ -223,22 +221,22 @@ func (p *Election) fillVacancy(claimants []netip.AddrPort, now time.Time) {
 }
 
 // objection returns why a claimant cannot take the place of the primary; empty = it can.
-func (p *Election) objection(addr netip.AddrPort, now time.Time) string {
-	r, s, current := p.record, p.servers[addr], p.servers[p.at]
+func (p *core) objection(addr netip.AddrPort, now time.Time) string {
+	r, s, current := p.Record, p.Servers[addr], p.Servers[p.At]
 	listed, last := p.primaryListed(), "another server"
-	if p.at.IsValid() && p.at != addr && p.at != nowhere {
-		last = upstream.Show(p.at)
+	if p.At.IsValid() && p.At != addr && p.At != nowhere {
+		last = upstream.Show(p.At)
 	}
-	demoted := current != nil && current.responds() && !current.claims
+	demoted := current != nil && current.responds() && !current.Claims
 	f := p.fence(addr)
 	switch kind := f.Kind; {
 	case listed && s.fellBehind(current, r):
 		return "its replication from " + last + " is broken, so it may lack transactions"
-	case p.isRemoved(r, p.at), demoted && p.replicatesFrom(current, addr):
+	case p.isRemoved(r, p.At), demoted && p.replicatesFrom(current, addr):
 		return ""
-	case s.Members > 1 && (current == nil || !current.claims): // a majority of its group has elected it
+	case s.Members > 1 && (current == nil || !current.Claims): // a majority of its group has elected it
 		return ""
-	case kind == Rival && s.screening.outdated:
+	case kind == Rival && s.Screening.Outdated:
 		return "it was promoted with far older data while " + last + " was working and had a standby"
 	case f.expires():
 		return "the service's name has moved from it to " + last + ", and an answer within one TTL of that may be cached"
@@ -246,11 +244,11 @@ func (p *Election) objection(addr netip.AddrPort, now time.Time) string {
 		return "it had failed when the service's name moved from it to " + last
 	case kind == Replaced, r.Lineage.follows(s.Lineage):
 		return "it was replaced by " + last + ", which was promoted later"
-	case demoted && !current.Replicates && (kind == Rival || s.onlyStopped) && s.lacksGTIDsOf(current):
+	case demoted && !current.Replicates && (kind == Rival || s.OnlyStopped) && s.lacksGTIDsOf(current):
 		return "it lacks transactions that " + last + " has"
-	case kind == Rival && demoted && !s.promoted.IsZero() && now.Sub(s.promoted) < switchoverWindow:
+	case kind == Rival && demoted && !s.Promoted.IsZero() && now.Sub(s.Promoted) < switchoverWindow:
 		return ""
-	case kind == Rival && (listed || s.wasReplica || f.WasReplica): // otherwise the service has moved to a new address
+	case kind == Rival && (listed || s.WasReplica || f.WasReplica): // otherwise the service has moved to a new address
 		return "it started to accept writes while " + last + " was the primary"
 	case listed && s.yieldsTo(current, r, now):
 		return "it has only stopped replicating from " + last + " (RESET REPLICA ALL completes a promotion)"
@@ -260,16 +258,11 @@ func (p *Election) objection(addr netip.AddrPort, now time.Time) string {
 	return ""
 }
 
-// Appoint makes a server the primary by an operator's choice, accepts its data, and fences all others that claim the
-// role. The server must accept writes, or reject the check's login.
-func (p *Election) Appoint(addr netip.AddrPort) error { return p.appoint(addr, time.Now()) }
-
-func (p *Election) appoint(addr netip.AddrPort, now time.Time) error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s := p.servers[addr]
+// appoint implements Election.Appoint.
+func (p *core) appoint(addr netip.AddrPort, now time.Time) error {
+	s := p.Servers[addr]
 	switch {
-	case s != nil && s.lockout.active():
+	case s != nil && s.Lockout.active():
 		return p.appointLockedOut(addr, now)
 	case s == nil || !s.responds():
 		return errors.New("its last health check did not return its role")
@@ -277,19 +270,19 @@ func (p *Election) appoint(addr netip.AddrPort, now time.Time) error {
 		return errors.New("the service writes to all Galera servers: remove activeStandby: false")
 	case s.Role != failure.Primary || p.hasWritableSource(s):
 		return errors.New("it is a replica: promote it in the database first")
-	case s.Minority || s.screening.split:
+	case s.Minority || s.Screening.Split:
 		return errors.New("it is not in the majority of its group: repair the group first")
 	}
 	others := p.claimants()
 	accepted := p.acceptedPosition(s)
 	p.recordDataOf(s, now)
 	p.elect(addr, now)
-	r := p.record
+	r := p.Record
 	r.Directory.StandbyPosition = accepted
 	r.Term = max(r.Term, now.UnixMilli())
 	p.setRecord(r)
 	for _, other := range others {
-		if o := p.servers[other]; other != addr && !o.circular && !same(o.occupant.run, s.occupant.run) {
+		if o := p.Servers[other]; other != addr && !o.Circular && !same(o.Occupant.Run, s.Occupant.Run) {
 			p.setFence(other, Replaced, now)
 		}
 	}
@@ -299,9 +292,9 @@ func (p *Election) appoint(addr netip.AddrPort, now time.Time) error {
 }
 
 // verdict returns nil if a server that claims the role is the primary.
-func (p *Election) verdict(addr netip.AddrPort, now time.Time) error {
-	addr = cmp.Or(p.servers[addr].twinOf, addr)
-	s, primary := p.servers[addr], p.primary
+func (p *core) verdict(addr netip.AddrPort, now time.Time) error {
+	addr = cmp.Or(p.Servers[addr].TwinOf, addr)
+	s, primary := p.Servers[addr], p.Primary
 	if s == nil { // the checker of that address has just stopped
 		return failure.ErrUndecided
 	}
@@ -310,9 +303,9 @@ func (p *Election) verdict(addr netip.AddrPort, now time.Time) error {
 		return p.sentinelVerdict(addr)
 	case p.members.Incomplete || p.awaitsLookup(now):
 		return failure.ErrUndecided
-	case slices.Contains(p.contested, addr):
-		return conflict("%s claim to be the primary and nothing decides between them, so none gets connections", showAll(p.contested))
-	case addr == primary && !p.confirmed && now.Sub(s.since) < confirmTimeout:
+	case slices.Contains(p.Contested, addr):
+		return conflict("%s claim to be the primary and nothing decides between them, so none gets connections", showAll(p.Contested))
+	case addr == primary && !p.Confirmed && now.Sub(s.Since) < confirmTimeout:
 		return failure.ErrUndecided
 	case addr == primary:
 		return nil
@@ -320,14 +313,14 @@ func (p *Election) verdict(addr netip.AddrPort, now time.Time) error {
 	if why := p.objection(addr, now); why != "" {
 		return conflict("claims to be the primary, but %s", why)
 	}
-	current := p.servers[primary]
+	current := p.Servers[primary]
 	switch {
-	case current != nil && current.claims && s.circular:
+	case current != nil && current.Claims && s.Circular:
 		reason := "accepts writes, but replicates from the primary " + upstream.Show(primary)
 		return &failure.RoleError{Reason: reason, Standby: failure.Replica}
-	case now.Sub(s.since) < confirmTimeout || !p.probedSince(time.Time{}, nil):
+	case now.Sub(s.Since) < confirmTimeout || !p.probedSince(time.Time{}, nil):
 		return failure.ErrUndecided
-	case current != nil && current.missed > 0:
+	case current != nil && current.Missed > 0:
 		return &failure.RoleError{Reason: "claims to be the primary, but " + upstream.Show(primary) + " has not failed enough checks yet"}
 	}
 	return conflict("claims to be the primary, but another server may still have that role")

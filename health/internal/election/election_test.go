@@ -55,9 +55,9 @@ func (s *testService) tick() time.Time {
 // start returns a node that starts with a stored record.
 func (s *testService) start(record PrimaryRecord) *testNode {
 	n := &testNode{
-		testService: s, peers: new(Election), check: Requirement{Want: failure.Primary, Fall: DefaultFall}, due: map[string]bool{}, results: map[string]error{},
+		testService: s, peers: &Election{clock: s.tick}, check: Requirement{Want: failure.Primary, Fall: DefaultFall}, due: map[string]bool{}, results: map[string]error{},
 	}
-	n.peers.adopt(record, s.tick())
+	n.peers.Adopt(record)
 	for name := range s.servers {
 		n.peers.Join(serverAddr(name), &Follower{func() { n.due[name] = true }})
 	}
@@ -95,7 +95,7 @@ func (n *testNode) probe(names ...string) {
 func (n *testNode) instances(names string) int {
 	found := make(map[any]bool)
 	for name := range strings.SplitSeq(names, "") {
-		if s := n.peers.servers[serverAddr(name)]; s != nil && s.Run != 0 {
+		if s := n.peers.core.Servers[serverAddr(name)]; s != nil && s.Run != 0 {
 			found[s.Run] = true
 		} else {
 			found[name] = true
@@ -186,8 +186,8 @@ func TestReplacedPrimaryStaysOut(t *testing.T) {
 			// A node without state elects the only server that it sees, but that does not count against the others.
 			empty := s.start(PrimaryRecord{})
 			empty.expect("a")
-			n.peers.adopt(empty.peers.Primary(), s.tick())
-			empty.peers.adopt(n.peers.Primary(), s.tick())
+			n.peers.Adopt(empty.peers.Primary())
+			empty.peers.Adopt(n.peers.Primary())
 			n.expect("")
 			empty.expect("")
 			s.servers["b"] = db.promoted
@@ -242,10 +242,10 @@ func TestFailBack(t *testing.T) {
 		s, n := failOver(onTimeline(1), onTimeline(2))
 		s.servers["a"] = readOnly()
 		n.expect("b")
-		check(t, n.peers.appoint(serverAddr("a"), s.tick()), "it is a replica")
+		check(t, n.peers.Appoint(serverAddr("a")), "it is a replica")
 		s.servers["a"] = onTimeline(1)
 		n.expect("b")
-		check(t, n.peers.appoint(serverAddr("a"), s.tick()), "")
+		check(t, n.peers.Appoint(serverAddr("a")), "")
 		n.expect("a")
 		s.start(n.peers.Primary()).expect("a")
 	})
@@ -402,7 +402,7 @@ func TestElectionsOfSeveralNodes(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			to.peers.adopt(record, s.tick())
+			to.peers.Adopt(record)
 			to.probe(slices.Sorted(maps.Keys(to.due))...)
 		}
 		t.Repeat(map[string]func(*rapid.T){

@@ -9,14 +9,14 @@ import (
 
 // GTIDOrigins has a server's GTIDs by origin. In their total, a replica's local transactions can hide missing ones.
 type GTIDOrigins struct {
-	all map[string]uint64 // MySQL: the count by UUID; MariaDB: the last sequence number by domain and server ID
-	own []string          // the keys of the transactions that the server has written itself
+	All map[string]uint64 // MySQL: the count by UUID; MariaDB: the last sequence number by domain and server ID
+	Own []string          // the keys of the transactions that the server has written itself
 }
 
 // lacks reports whether transactions are missing that another server has written.
 func (g GTIDOrigins) lacks(writer GTIDOrigins) bool {
-	for _, origin := range writer.own {
-		if g.all[origin] < writer.all[origin] {
+	for _, origin := range writer.Own {
+		if g.All[origin] < writer.All[origin] {
 			return true
 		}
 	}
@@ -25,43 +25,43 @@ func (g GTIDOrigins) lacks(writer GTIDOrigins) bool {
 
 // includes reports whether another server has written transactions, and none of them is missing.
 func (g GTIDOrigins) includes(writer GTIDOrigins) bool {
-	wrote := slices.ContainsFunc(writer.own, func(origin string) bool { return writer.all[origin] > 0 })
+	wrote := slices.ContainsFunc(writer.Own, func(origin string) bool { return writer.All[origin] > 0 })
 	return wrote && !g.lacks(writer)
 }
 
 // disjoint reports whether two servers both have transactions, but none from the same origin.
 func (g GTIDOrigins) disjoint(o GTIDOrigins) bool {
 	var own, other bool
-	for origin, n := range g.all {
-		if n > 0 && o.all[origin] > 0 {
+	for origin, n := range g.All {
+		if n > 0 && o.All[origin] > 0 {
 			return false
 		}
 		own = own || n > 0
 	}
-	for _, n := range o.all {
+	for _, n := range o.All {
 		other = other || n > 0
 	}
 	return own && other
 }
 
 func MySQLOrigins(set, uuid string) GTIDOrigins {
-	g := GTIDOrigins{all: make(map[string]uint64), own: []string{uuid}}
+	g := GTIDOrigins{All: make(map[string]uint64), Own: []string{uuid}}
 	for source := range strings.SplitSeq(set, ",") {
 		origin, _, _ := strings.Cut(strings.TrimSpace(source), ":")
-		g.all[origin] += CountMySQLGTIDs(source)
+		g.All[origin] += CountMySQLGTIDs(source)
 	}
 	return g
 }
 
 // MariaDBOrigins counts only the last transaction of a domain as the server's own, because replicas may show no other.
 func MariaDBOrigins(variables map[string]string) GTIDOrigins {
-	g := GTIDOrigins{all: make(map[string]uint64)}
+	g := GTIDOrigins{All: make(map[string]uint64)}
 	for _, name := range []string{"gtid_current_pos", "gtid_slave_pos", "gtid_binlog_state"} {
 		for gtid := range strings.SplitSeq(variables[name], ",") {
 			origin := gtid[:strings.LastIndexByte(gtid, '-')+1]
-			g.all[origin] = max(g.all[origin], CountMariaDBGTIDs(gtid))
+			g.All[origin] = max(g.All[origin], CountMariaDBGTIDs(gtid))
 			if name == "gtid_current_pos" && strings.HasSuffix(origin, "-"+variables["server_id"]+"-") {
-				g.own = append(g.own, origin)
+				g.Own = append(g.Own, origin)
 			}
 		}
 	}

@@ -70,49 +70,41 @@ func (d DataDirectory) after(e Evidence) DataDirectory {
 	return d
 }
 
-// FollowWriter makes a service of replicas require the data in the record of the service that writes to them. The zero
-// record makes it decide alone.
-func (p *Election) FollowWriter(r PrimaryRecord) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if !p.writer.Equal(r) {
-		p.writer = r
+// followWriter implements Election.FollowWriter.
+func (p *core) followWriter(r PrimaryRecord, now time.Time) {
+	if !p.Writer.Equal(r) {
+		p.Writer = r
 		p.locate()
-		p.resolve(time.Now())
+		p.resolve(now)
 	}
 }
 
-// AcceptData makes a server's data the data of the service, by an operator's choice. It is for services in which several
-// servers pass the check; otherwise use Appoint. It reports whether the server was refused because of its data.
-// A Galera server that rejects the check's login is accepted too.
-func (p *Election) AcceptData(addr netip.AddrPort) (changed bool, err error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s := p.servers[addr]
-	if s != nil && s.lockout.active() && p.multiWriter {
+// acceptData implements Election.AcceptData.
+func (p *core) acceptData(addr netip.AddrPort, now time.Time) (changed bool, err error) {
+	s := p.Servers[addr]
+	if s != nil && s.Lockout.active() && p.MultiWriter {
 		s.trust()
 		return true, nil
 	}
-	if s == nil || !s.responds() || (!s.hasOtherData() && s.screening.verdict != eligibility.Outside) {
+	if s == nil || !s.responds() || (!s.hasOtherData() && s.Screening.Verdict != eligibility.Outside) {
 		return false, nil
 	}
-	if p.writer.Data.ID != 0 {
+	if p.Writer.Data.ID != 0 {
 		return false, errors.New("the service with role: primary decides which data is right: run the command for it")
 	}
-	now := time.Now()
 	p.recordDataOf(s, now)
 	p.resolve(now)
 	return true, nil
 }
 
 func (s *peer) hasOtherData() bool {
-	v := s.screening.verdict
+	v := s.Screening.Verdict
 	return v == eligibility.OtherData || v == eligibility.Disputed || v == eligibility.Unidentified
 }
 
-// recordDataOf records the identity of a server that an operator has chosen. The lock is held.
-func (p *Election) recordDataOf(s *peer, now time.Time) {
-	r := p.record
+// recordDataOf records the identity of a server that an operator has chosen.
+func (p *core) recordDataOf(s *peer, now time.Time) {
+	r := p.Record
 	switch {
 	case (s.Outside || s.NoIdentity) && r.Data.ID != 0:
 		r.Data = r.Data.replace(0, now)
@@ -122,14 +114,14 @@ func (p *Election) recordDataOf(s *peer, now time.Time) {
 	p.setRecord(r)
 }
 
-// recordIdentity records an identity that the rule has chosen. The lock is held.
-func (p *Election) recordIdentity(id uint64, now time.Time) {
-	r := p.record
+// recordIdentity records an identity that the rule has chosen.
+func (p *core) recordIdentity(id uint64, now time.Time) {
+	r := p.Record
 	switch {
 	case id == r.Data.ID:
 		return
-	case p.writer.Data.ID != 0:
-		r.Data = r.Data.merge(p.writer.Data)
+	case p.Writer.Data.ID != 0:
+		r.Data = r.Data.merge(p.Writer.Data)
 	case !r.Data.known():
 		r.Data = DataIdentity{ID: id, Since: now.UnixMilli()}
 	default:
@@ -138,16 +130,16 @@ func (p *Election) recordIdentity(id uint64, now time.Time) {
 	p.setRecord(r)
 }
 
-// recordDirectory records what the primary has just reported. The lock is held.
-func (p *Election) recordDirectory(s *peer, now time.Time) {
-	r := p.record
+// recordDirectory records what the primary has just reported.
+func (p *core) recordDirectory(s *peer, now time.Time) {
+	r := p.Record
 	r.Directory = r.Directory.after(s.Evidence)
 	r.Directory.Rewound = false
 	r.Directory.Restart = RestartPoint{}
-	if s.Position >= r.Directory.StandbyPosition {
+	if s.Position >= r.Directory.StandbyPosition || p.allRebuilt(s) {
 		r.Directory.StandbyPosition = 0
 	}
-	if r.Directory != p.record.Directory {
+	if r.Directory != p.Record.Directory {
 		r.Revision = nextVersion(r.Revision, now)
 		p.setRecord(r)
 	}

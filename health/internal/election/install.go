@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-// This file changes the record when another server becomes the primary. All methods here require the lock.
+// This file changes the record when another server becomes the primary.
 
 // elect makes a server the primary, and fences the former one unless the service has only moved.
-func (p *Election) elect(addr netip.AddrPort, now time.Time) {
-	s := p.servers[addr]
+func (p *core) elect(addr netip.AddrPort, now time.Time) {
+	s := p.Servers[addr]
 	var former Fence
-	replaces := p.primaryListed() || s.wasReplica || s.PromotedLive || s.Lineage.follows(p.record.Lineage)
+	replaces := p.primaryListed() || s.WasReplica || s.PromotedLive || s.Lineage.follows(p.Record.Lineage)
 	if replaces && !p.isRestartedPrimary(s) {
 		former = p.fenceForFormer(addr)
 	}
@@ -19,24 +19,24 @@ func (p *Election) elect(addr netip.AddrPort, now time.Time) {
 }
 
 // isRestartedPrimary reports whether a server has the primary's Standing.Self, and has not run beside it.
-func (p *Election) isRestartedPrimary(s *peer) bool {
-	former := p.servers[p.at]
-	restarted := former == nil || (!former.responds() && s.occupant.since.After(former.heard))
-	return restarted && same(p.record.Server.Self, s.occupant.self)
+func (p *core) isRestartedPrimary(s *peer) bool {
+	former := p.Servers[p.At]
+	restarted := former == nil || (!former.responds() && s.Occupant.Since.After(former.Heard))
+	return restarted && same(p.Record.Server.Self, s.Occupant.Self)
 }
 
 // fenceForFormer returns the fence for the primary when the server at an address takes over. It is zero if the primary
 // has become a replica, or is that server.
-func (p *Election) fenceForFormer(addr netip.AddrPort) Fence {
-	r, s, former := p.record, p.servers[addr], p.servers[p.at]
-	f := Fence{Addr: p.at, Kind: Replaced, Claim: r.Lineage.claim(), Server: r.Server}
-	if p.at == nowhere {
+func (p *core) fenceForFormer(addr netip.AddrPort) Fence {
+	r, s, former := p.Record, p.Servers[addr], p.Servers[p.At]
+	f := Fence{Addr: p.At, Kind: Replaced, Claim: r.Lineage.claim(), Server: r.Server}
+	if p.At == nowhere {
 		f.Addr = netip.AddrPort{}
 	}
 	if former != nil && former.responds() {
-		f.Server.Run = former.occupant.run
+		f.Server.Run = former.Occupant.Run
 	}
-	returned := addr == p.at || same(f.Server.Run, s.occupant.run)
+	returned := addr == p.At || same(f.Server.Run, s.Occupant.Run)
 	if !r.Addr.IsValid() || returned || (former != nil && former.isDemoted()) {
 		return Fence{}
 	}
@@ -44,17 +44,17 @@ func (p *Election) fenceForFormer(addr netip.AddrPort) Fence {
 }
 
 // install records a new primary, and the fence of the former one, which may be zero.
-func (p *Election) install(addr netip.AddrPort, former Fence, now time.Time) {
-	s, r := p.servers[addr], p.successorRecord(addr, now)
+func (p *core) install(addr netip.AddrPort, former Fence, now time.Time) {
+	s, r := p.Servers[addr], p.successorRecord(addr, now)
 	r.Lineage, r.Replicates = s.Lineage, s.Replicates
 	r.Directory = DataDirectory{}.after(s.Evidence)
 	p.setPrimary(r, former, now)
-	p.confirmed = true
+	p.Confirmed = true
 }
 
 // successorRecord returns the record for a new primary, without that server's fences.
-func (p *Election) successorRecord(addr netip.AddrPort, now time.Time) PrimaryRecord {
-	r := p.record.without(p.ownFence(addr), now).vacate(addr, now).Choose(addr, now)
+func (p *core) successorRecord(addr netip.AddrPort, now time.Time) PrimaryRecord {
+	r := p.Record.without(p.ownFence(addr), now).vacate(addr, now).Choose(addr, now)
 	r.Server = p.identify(addr)
 	for _, f := range r.Fences {
 		if r.bindsPrimary(f) {
@@ -65,10 +65,10 @@ func (p *Election) successorRecord(addr netip.AddrPort, now time.Time) PrimaryRe
 }
 
 // setPrimary activates the result of successorRecord.
-func (p *Election) setPrimary(r PrimaryRecord, former Fence, now time.Time) {
+func (p *core) setPrimary(r PrimaryRecord, former Fence, now time.Time) {
 	if former.Kind != Lifted {
-		r = r.replace(r.stored(p.record.primaryFence()), former, now)
+		r = r.replace(r.stored(p.Record.primaryFence()), former, now)
 	}
-	p.at = r.Addr // of several addresses of the server
+	p.At = r.Addr // of several addresses of the server
 	p.setRecord(r.reserve(now))
 }

@@ -9,38 +9,38 @@ import (
 
 // progress is how far a primary had written at a time.
 type progress struct {
-	at       time.Time
-	position uint64
+	At       time.Time
+	Position uint64
 }
 
-// maxProgress limits Election.written.
+// maxProgress limits state.Written.
 const maxProgress = 128
 
 // noteProgress records how far the primary has written, often enough to measure MaxLag.
-func (p *Election) noteProgress(position uint64, maxLag time.Duration, now time.Time) {
-	p.asked = now
+func (p *core) noteProgress(position uint64, maxLag time.Duration, now time.Time) {
+	p.Asked = now
 	if position != 0 && position < p.lastWritten() {
-		p.written = nil // another or a restored primary
+		p.Written = nil // another or a restored primary
 	}
-	n := len(p.written)
-	if position == 0 || (n > 0 && (position <= p.written[n-1].position || now.Sub(p.written[n-1].at) < maxLag*2/maxProgress)) {
+	n := len(p.Written)
+	if position == 0 || (n > 0 && (position <= p.Written[n-1].Position || now.Sub(p.Written[n-1].At) < maxLag*2/maxProgress)) {
 		return
 	}
 	if n == maxProgress {
-		p.written = append(p.written[:0], p.written[1:]...)
+		p.Written = append(p.Written[:0], p.Written[1:]...)
 	}
-	p.written = append(p.written, progress{now, position})
+	p.Written = append(p.Written, progress{now, position})
 }
 
 // judgeLag returns an error if a replica is more than MaxLag behind, or may be because it is not connected to its source.
-func (p *Election) judgeLag(s *peer, maxLag time.Duration, now time.Time) error {
-	s.behind = max(p.lag(s.Standing), s.Silence, 0)
+func (p *core) judgeLag(s *peer, maxLag time.Duration, now time.Time) error {
+	s.Behind = max(p.lag(s.Standing), s.Silence, 0)
 	if s.Link == LinkDown {
 		age := s.Age
-		if !s.linked.IsZero() && (age == 0 || now.Sub(s.linked) < age) {
-			age = now.Sub(s.linked)
+		if !s.Linked.IsZero() && (age == 0 || now.Sub(s.Linked) < age) {
+			age = now.Sub(s.Linked)
 		}
-		s.behind = max(s.behind, age)
+		s.Behind = max(s.Behind, age)
 		if maxLag > 0 && (age == 0 || age > maxLag) {
 			return &failure.RoleError{Reason: "has no replication link to its primary, so it may be more than maxLag behind", Serves: true}
 		}
@@ -48,32 +48,30 @@ func (p *Election) judgeLag(s *peer, maxLag time.Duration, now time.Time) error 
 	switch {
 	case maxLag > 0 && s.Stalled != nil:
 		return s.Stalled
-	case maxLag > 0 && s.behind > maxLag:
-		return &failure.RoleError{Reason: fmt.Sprintf("is %v behind the primary, more than maxLag", s.behind.Round(time.Millisecond)), Serves: true}
+	case maxLag > 0 && s.Behind > maxLag:
+		return &failure.RoleError{Reason: fmt.Sprintf("is %v behind the primary, more than maxLag", s.Behind.Round(time.Millisecond)), Serves: true}
 	}
 	return nil
 }
 
 // lag returns for how long the primary had been ahead of a replica when it last responded. Without a primary to compare with, it is
 // the replica's own estimate, which ignores what it has not received.
-func (p *Election) lag(st Standing) time.Duration {
-	if len(p.written) == 0 || st.Position == 0 {
+func (p *core) lag(st Standing) time.Duration {
+	if len(p.Written) == 0 || st.Position == 0 {
 		return st.Lag
 	}
-	for _, w := range p.written {
-		if w.position > st.Position {
-			return p.asked.Sub(w.at)
+	for _, w := range p.Written {
+		if w.Position > st.Position {
+			return p.Asked.Sub(w.At)
 		}
 	}
 	return 0
 }
 
-// LeaderPosition records the position of Patroni's leader, unless it is 0, and returns the last one recorded.
-func (p *Election) LeaderPosition(reported uint64) uint64 {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+// leaderPosition implements Election.LeaderPosition.
+func (p *core) leaderPosition(reported uint64, now time.Time) uint64 {
 	if reported != 0 {
-		p.written = append(p.written[:0], progress{time.Now(), reported})
+		p.Written = append(p.Written[:0], progress{now, reported})
 	}
 	return p.lastWritten()
 }

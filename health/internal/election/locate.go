@@ -12,7 +12,6 @@ import (
 
 // A record describes servers: the primary, and those that are fenced. Each node works out for itself which of them is
 // at which address. What a server reports about itself counts more than its name, and its name more than its address.
-// All methods here require the lock.
 
 // likeness is the evidence that the server at an address is a recorded server. A higher value is better evidence.
 type likeness byte
@@ -63,12 +62,12 @@ func (d description) unlike(o description) description {
 }
 
 // resemblance compares the server at an address with a description.
-func (p *Election) resemblance(addr netip.AddrPort, d description) (l likeness) {
-	if s := p.servers[addr]; s != nil && !s.gone {
-		if same(d.Run, s.occupant.run) {
+func (p *core) resemblance(addr netip.AddrPort, d description) (l likeness) {
+	if s := p.Servers[addr]; s != nil && !s.Gone {
+		if same(d.Run, s.Occupant.Run) {
 			l |= sameRun
 		}
-		if same(d.Self, s.occupant.self) || same(d.timeline, s.occupant.timeline) {
+		if same(d.Self, s.Occupant.Self) || same(d.timeline, s.Occupant.Timeline) {
 			l |= sameData
 		}
 	}
@@ -80,7 +79,7 @@ func (p *Election) resemblance(addr netip.AddrPort, d description) (l likeness) 
 }
 
 // samePlace compares the name and the address of a server with a description.
-func (p *Election) samePlace(addr netip.AddrPort, d description) (l likeness) {
+func (p *core) samePlace(addr netip.AddrPort, d description) (l likeness) {
 	names := p.names.byAddr[addr]
 	named := slices.Contains(names, d.Name)
 	if named && p.identifies(d.Name) {
@@ -94,7 +93,7 @@ func (p *Election) samePlace(addr netip.AddrPort, d description) (l likeness) {
 	}
 	recorded := p.names.byName[d.Name]
 	if len(names) == 0 { // DNS omits it, and it is still checked
-		if s := p.servers[addr]; len(recorded.Addrs) == 0 || (s != nil && s.responds() && !p.listed(addr)) {
+		if s := p.Servers[addr]; len(recorded.Addrs) == 0 || (s != nil && s.responds() && !p.listed(addr)) {
 			return sameName | sameAddress
 		}
 		return 0
@@ -106,9 +105,9 @@ func (p *Election) samePlace(addr netip.AddrPort, d description) (l likeness) {
 }
 
 // isRunning reports whether a running instance responds at any address.
-func (p *Election) isRunning(run uint32) bool {
-	for _, s := range p.servers {
-		if s.responds() && same(run, s.occupant.run) {
+func (p *core) isRunning(run uint32) bool {
+	for _, s := range p.Servers {
+		if s.responds() && same(run, s.Occupant.Run) {
 			return true
 		}
 	}
@@ -116,13 +115,13 @@ func (p *Election) isRunning(run uint32) bool {
 }
 
 // bestFence returns the fence that fits the server at an address best, unless the primary fits better.
-func (p *Election) bestFence(r PrimaryRecord, addr netip.AddrPort) (best Fence, most likeness) {
+func (p *core) bestFence(r PrimaryRecord, addr netip.AddrPort) (best Fence, most likeness) {
 	for _, f := range r.Fences {
 		if f.Kind == Lifted || r.bindsPrimary(f) {
 			continue
 		}
 		d := f.describe().unlike(r.describePrimary())
-		if s := p.servers[addr]; s != nil && s.occupant.replica {
+		if s := p.Servers[addr]; s != nil && s.Occupant.Replica {
 			d.timeline = 0 // the promotions of two standbys can begin timelines with the same number
 		}
 		l := p.resemblance(addr, d)
@@ -141,7 +140,7 @@ func (p *Election) bestFence(r PrimaryRecord, addr netip.AddrPort) (best Fence, 
 
 // fenceIn returns the fence that a record has for the server at an address; its kind is Lifted if there is none.
 // primary is the location of the record's primary.
-func (p *Election) fenceIn(r PrimaryRecord, primary, addr netip.AddrPort) Fence {
+func (p *core) fenceIn(r PrimaryRecord, primary, addr netip.AddrPort) Fence {
 	if addr == primary {
 		return r.primaryFence()
 	}
@@ -150,15 +149,15 @@ func (p *Election) fenceIn(r PrimaryRecord, primary, addr netip.AddrPort) Fence 
 }
 
 // fence is fenceIn for the service's own record.
-func (p *Election) fence(addr netip.AddrPort) Fence { return p.fenceIn(p.record, p.at, addr) }
+func (p *core) fence(addr netip.AddrPort) Fence { return p.fenceIn(p.Record, p.At, addr) }
 
 // find returns the location of a record's primary. Of several addresses of one instance, it prefers those that
 // respond, then listed ones, and then the previous result.
-func (p *Election) find(r PrimaryRecord, previous netip.AddrPort) netip.AddrPort {
+func (p *core) find(r PrimaryRecord, previous netip.AddrPort) netip.AddrPort {
 	if !r.Addr.IsValid() {
 		return r.Addr
 	}
-	addrs := slices.AppendSeq(slices.Clone(p.members.Listed), maps.Keys(p.servers))
+	addrs := slices.AppendSeq(slices.Clone(p.members.Listed), maps.Keys(p.Servers))
 	likenesses := make(map[netip.AddrPort]likeness)
 	for _, addr := range addrs {
 		if l := p.resemblance(addr, r.describePrimary()); l&^sameData != 0 {
@@ -178,7 +177,7 @@ func (p *Election) find(r PrimaryRecord, previous netip.AddrPort) netip.AddrPort
 		x, y := likenesses[a], likenesses[b]
 		evidence := cmp.Compare(x, y)
 		if x&y&sameRun != 0 {
-			evidence = compareBool(p.servers[a].responds(), p.servers[b].responds())
+			evidence = compareBool(p.Servers[a].responds(), p.Servers[b].responds())
 		}
 		return cmp.Or(evidence, compareBool(p.listed(a), p.listed(b)),
 			compareBool(a == previous, b == previous), b.Compare(a))
@@ -187,58 +186,53 @@ func (p *Election) find(r PrimaryRecord, previous netip.AddrPort) netip.AddrPort
 
 // locate updates the locations of the primaries. A server that is no longer the primary fails its check at once, even
 // if it hangs.
-func (p *Election) locate() {
-	at, former, formerRun := p.at, p.primary, p.run
-	p.at = p.find(p.record, p.at)
-	p.primary = p.record.unlessFenced(p.at)
-	p.writerAt = p.find(p.writer, p.writerAt)
-	if s := p.servers[p.primary]; s != nil && s.occupant.run != 0 {
-		p.run = s.occupant.run
-	} else if p.primary != former && !(p.primary.IsValid() && same(p.record.Server.Run, formerRun)) {
-		p.run = 0
+func (p *core) locate() {
+	at, former, formerRun := p.At, p.Primary, p.Run
+	p.At = p.find(p.Record, p.At)
+	p.Primary = p.Record.unlessFenced(p.At)
+	p.WriterAt = p.find(p.Writer, p.WriterAt)
+	if s := p.Servers[p.Primary]; s != nil && s.Occupant.Run != 0 {
+		p.Run = s.Occupant.Run
+	} else if p.Primary != former && !(p.Primary.IsValid() && same(p.Record.Server.Run, formerRun)) {
+		p.Run = 0
 	}
-	if p.run != formerRun {
-		p.unchecked = nil
+	if p.Run != formerRun {
+		p.Unchecked = nil
 	}
-	if p.primary != former && !same(p.run, formerRun) {
-		p.written = nil // the former primary may have written what this one never received
-		p.confirmed = false
-		for addr, s := range p.servers {
-			if addr == former || same(s.occupant.run, formerRun) {
+	if p.Primary != former && !same(p.Run, formerRun) {
+		p.Written = nil // the former primary may have written what this one never received
+		p.Confirmed = false
+		for addr, s := range p.Servers {
+			if addr == former || same(s.Occupant.Run, formerRun) {
 				s.depose()
 			}
 		}
 	}
-	if (p.at != at || p.run != formerRun) && p.onChange != nil {
-		p.onChange()
-	}
+	p.effects.changed = p.effects.changed || p.At != at || p.Run != formerRun
 }
 
 func (s *peer) depose() {
-	if s.follower == nil || (s.answered && (s.Role != failure.Primary || s.Everywhere)) {
+	if !s.checked || (s.Answered && (s.Role != failure.Primary || s.Everywhere)) {
 		return
 	}
 	s.deposed = true
-	if s.interrupt != nil {
-		s.interrupt()
-	}
 	s.probeSoon()
 }
 
 // writerPrimary is p.primary for the record of FollowWriter.
-func (p *Election) writerPrimary() netip.AddrPort { return p.writer.unlessFenced(p.writerAt) }
+func (p *core) writerPrimary() netip.AddrPort { return p.Writer.unlessFenced(p.WriterAt) }
 
 // isRemoved reports whether an operator has removed a record's primary from the configuration. at is its location.
-func (p *Election) isRemoved(r PrimaryRecord, at netip.AddrPort) bool {
+func (p *core) isRemoved(r PrimaryRecord, at netip.AddrPort) bool {
 	return r.Addr.IsValid() && r.Addr == p.members.Removed && !p.listed(at)
 }
 
 // primaryListed reports whether the primary still belongs to the service, even if its name has no address now.
-func (p *Election) primaryListed() bool {
-	name := p.record.Server.Name
+func (p *core) primaryListed() bool {
+	name := p.Record.Server.Name
 	n := p.names.byName[name]
 	absent := n.Configured && len(n.Addrs) == 0 && name != p.names.only && !p.isGroup(name)
-	return p.listed(p.at) || ((absent || p.at == nowhere) && !p.isRemoved(p.record, p.at))
+	return p.listed(p.At) || ((absent || p.At == nowhere) && !p.isRemoved(p.Record, p.At))
 }
 
 // lookupPatience is how long a restarted server waits for a lookup of its name.
@@ -246,21 +240,21 @@ const lookupPatience = 10 * time.Second
 
 // awaitsLookup reports whether the election depends on a server that only an outdated lookup identifies. The primary
 // and a fenced server may have restarted with each other's address.
-func (p *Election) awaitsLookup(now time.Time) bool {
-	if !slices.ContainsFunc(p.record.Fences, func(f Fence) bool { return f.Kind != Lifted }) {
+func (p *core) awaitsLookup(now time.Time) bool {
+	if !slices.ContainsFunc(p.Record.Fences, func(f Fence) bool { return f.Kind != Lifted }) {
 		return false
 	}
-	r := p.record
+	r := p.Record
 	awaits := func(addr netip.AddrPort) bool {
-		c := p.servers[addr].occupant
-		outdated := func(name uint32) bool { return p.identifies(name) && p.names.byName[name].Resolved.Before(c.since) }
-		anonymous := c.self == 0 && c.timeline == 0
-		mayBePrimary := addr == p.at || anonymous || p.resemblance(addr, r.describePrimary()) >= sameData
-		unproven := mayBePrimary && c.run != 0 && p.resemblance(addr, r.distinctPrimary()) < sameData
-		return unproven && now.Sub(c.since) < lookupPatience && slices.ContainsFunc(p.names.byAddr[addr], outdated)
+		c := p.Servers[addr].Occupant
+		outdated := func(name uint32) bool { return p.identifies(name) && p.names.byName[name].Resolved.Before(c.Since) }
+		anonymous := c.Self == 0 && c.Timeline == 0
+		mayBePrimary := addr == p.At || anonymous || p.resemblance(addr, r.describePrimary()) >= sameData
+		unproven := mayBePrimary && c.Run != 0 && p.resemblance(addr, r.distinctPrimary()) < sameData
+		return unproven && now.Sub(c.Since) < lookupPatience && slices.ContainsFunc(p.names.byAddr[addr], outdated)
 	}
-	if s := p.servers[p.primary]; s != nil && s.responds() && (s.claims || awaits(p.primary)) {
-		return awaits(p.primary)
+	if s := p.Servers[p.Primary]; s != nil && s.responds() && (s.Claims || awaits(p.Primary)) {
+		return awaits(p.Primary)
 	}
 	return slices.ContainsFunc(p.claimants(), awaits)
 }

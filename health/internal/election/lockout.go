@@ -18,34 +18,34 @@ const steadyLink = time.Second
 
 // lockout is the state of a server that rejects the check's login.
 type lockout struct {
-	since     time.Time // end of the first of consecutive probes that failed for this reason; zero = the last did not
-	expected  bool      // it already rejected logins when it last reported its role, so lost data is not the cause
-	appointed bool      // an operator or another node has chosen it during these probes
+	Since     time.Time // end of the first of consecutive probes that failed for this reason; zero = the last did not
+	Expected  bool      // it already rejected logins when it last reported its role, so lost data is not the cause
+	Appointed bool      // an operator or another node has chosen it during these probes
 }
 
-func (l *lockout) active() bool { return !l.since.IsZero() }
+func (l *lockout) active() bool { return !l.Since.IsZero() }
 
 // note records the outcome of a probe.
 func (l *lockout) note(o Observation) {
 	switch {
 	case o.Err == nil:
-		*l = lockout{expected: o.Rejected}
+		*l = lockout{Expected: o.Rejected}
 	case !o.Rejected || !failure.Classify(o.Err).RoleUnknown:
-		*l = lockout{expected: l.expected}
+		*l = lockout{Expected: l.Expected}
 	case !l.active():
-		l.since = o.End
+		l.Since = o.End
 	}
 }
 
-// judgeLockout returns the result of a check for the primary that a server has rejected. The lock is held.
-func (p *Election) judgeLockout(addr netip.AddrPort, rejection error) error {
-	s, recorded := p.servers[addr], addr == p.primary
+// judgeLockout returns the result of a check for the primary that a server has rejected.
+func (p *core) judgeLockout(addr netip.AddrPort, rejection error) error {
+	s, recorded := p.Servers[addr], addr == p.Primary
 	switch {
 	case p.master() != nil:
 		return p.sentinelVerdict(addr)
 	case len(p.sentinel.Servers) > 0 || p.members.Incomplete:
 		return rejection
-	case s.lockout.appointed && (recorded || p.multiWriter):
+	case s.Lockout.Appointed && (recorded || p.MultiWriter):
 		return nil
 	case recorded && p.othersConfirm(s):
 		return nil
@@ -53,21 +53,20 @@ func (p *Election) judgeLockout(addr netip.AddrPort, rejection error) error {
 	return rejection
 }
 
-// othersConfirm reports whether the other servers show that the recorded primary still has its role and its data. The
-// lock is held.
-func (p *Election) othersConfirm(primary *peer) bool {
-	refuted := primary.Role == failure.Replica || !primary.eligible() || p.record.Directory.Rewound
-	if refuted || p.copiesDropped(p.record, p.at) || !p.probedSince(primary.lockout.since, primary) {
+// othersConfirm reports whether the other servers show that the recorded primary still has its role and its data.
+func (p *core) othersConfirm(primary *peer) bool {
+	refuted := primary.Role == failure.Replica || !primary.eligible() || p.Record.Directory.Rewound
+	if refuted || p.copiesDropped(p.Record, p.At) || !p.probedSince(primary.Lockout.Since, primary) {
 		return false
 	}
-	confirmed := len(p.servers) == 1
-	for addr, s := range p.servers {
+	confirmed := len(p.Servers) == 1
+	for addr, s := range p.Servers {
 		switch {
-		case s == primary || s.twinOf == p.primary:
-		case s.responds() && s.confirms(primary.lockout):
+		case s == primary || s.TwinOf == p.Primary:
+		case s.responds() && s.confirms(primary.Lockout):
 			confirmed = true
 		case s.responds() && p.fence(addr).Kind == Replaced:
-		case !s.gone || s.lockout.active():
+		case !s.Gone || s.Lockout.active():
 			return false
 		}
 	}
@@ -76,28 +75,28 @@ func (p *Election) othersConfirm(primary *peer) bool {
 
 // confirms reports whether a server still replicates. Members of a group do so without any particular server.
 func (s *peer) confirms(l lockout) bool {
-	if s.claims || s.Everywhere || s.Members > 0 || !s.eligible() {
+	if s.Claims || s.Everywhere || s.Members > 0 || !s.eligible() {
 		return false
 	}
 	if s.Connecting { // MySQL retries only once a minute
-		return l.expected
+		return l.Expected
 	}
-	linked := s.screening.following
-	return !linked.IsZero() && min(s.heard.Sub(linked), s.heard.Sub(l.since)) >= steadyLink
+	linked := s.Screening.Following
+	return !linked.IsZero() && min(s.Heard.Sub(linked), s.Heard.Sub(l.Since)) >= steadyLink
 }
 
-// appointLockedOut is appoint for a server that rejects the login. The lock is held.
-func (p *Election) appointLockedOut(addr netip.AddrPort, now time.Time) error {
-	old, s := p.record, p.servers[addr]
-	if current := p.servers[p.primary]; current != nil && current.claims && current.responds() {
+// appointLockedOut is appoint for a server that rejects the login.
+func (p *core) appointLockedOut(addr netip.AddrPort, now time.Time) error {
+	old, s := p.Record, p.Servers[addr]
+	if current := p.Servers[p.Primary]; current != nil && current.Claims && current.responds() {
 		return fmt.Errorf("it rejects the check's login, and %s works as the primary: correct the login, or stop that server",
-			upstream.Show(p.at))
+			upstream.Show(p.At))
 	}
-	s.occupant = occupant{} // it may be another server
+	s.Occupant = occupant{} // it may be another server
 	former := p.fenceForFormer(addr)
 	r := p.successorRecord(addr, now)
 	r.Term = max(r.Term, now.UnixMilli())
-	if addr == p.at {
+	if addr == p.At {
 		r.Server.Self = old.Server.Self
 		r.Lineage = old.Lineage
 		r.Replicates = old.Replicates
@@ -113,11 +112,11 @@ func (p *Election) appointLockedOut(addr netip.AddrPort, now time.Time) error {
 	return nil
 }
 
-// adoptAppointment follows another node that has just chosen a server which rejects the login. The lock is held.
-func (p *Election) adoptAppointment(old PrimaryRecord, now time.Time) {
-	s := p.servers[p.primary]
-	recent := now.Sub(time.UnixMilli(p.record.Since)) < switchoverWindow
-	if s != nil && s.lockout.active() && p.record.Term != old.Term && recent {
+// adoptAppointment follows another node that has just chosen a server which rejects the login.
+func (p *core) adoptAppointment(old PrimaryRecord, now time.Time) {
+	s := p.Servers[p.Primary]
+	recent := now.Sub(time.UnixMilli(p.Record.Since)) < switchoverWindow
+	if s != nil && s.Lockout.active() && p.Record.Term != old.Term && recent {
 		s.forget()
 		s.trust()
 	}
@@ -125,14 +124,6 @@ func (p *Election) adoptAppointment(old PrimaryRecord, now time.Time) {
 
 // trust lets a server that rejects the login pass, until a probe has another outcome.
 func (s *peer) trust() {
-	s.lockout.appointed = true
+	s.Lockout.Appointed = true
 	s.probeSoon()
-}
-
-// Trusts reports whether trust applies to a server.
-func (p *Election) Trusts(addr netip.AddrPort) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s := p.servers[addr]
-	return s != nil && s.lockout.appointed
 }

@@ -49,15 +49,15 @@ func TestAppointServerThatRejectsTheLogin(t *testing.T) {
 	s := newTestService(t, writable(), lockedOut)
 	n := s.start(PrimaryRecord{})
 	n.expect("a")
-	check(t, n.peers.appoint(serverAddr("b"), s.tick()), "works as the primary")
+	check(t, n.peers.Appoint(serverAddr("b")), "works as the primary")
 	s.servers["a"] = lockedOut
 	other := s.start(n.peers.Primary())
 	n.expect("")
 	other.expect("")
 	for _, name := range []string{"a", "b"} {
-		check(t, n.peers.appoint(serverAddr(name), s.tick()), "")
+		check(t, n.peers.Appoint(serverAddr(name)), "")
 		n.expect(name)
-		other.peers.adopt(n.peers.Primary(), s.tick())
+		other.peers.Adopt(n.peers.Primary())
 		other.expect(name)
 	}
 	s.servers["a"] = writable()
@@ -72,9 +72,9 @@ func TestAppointServerThatRejectsTheLogin(t *testing.T) {
 
 func TestSentinelsNameServerThatRejectsTheLogin(t *testing.T) {
 	n := newTestService(t, lockedOut, lockedOut).start(PrimaryRecord{})
-	n.peers.sentinel.Servers = []string{"sentinel"}
+	n.peers.core.sentinel.Servers = []string{"sentinel"}
 	n.expect("")
-	n.peers.named = map[string]Appointment{"sentinel": {Addrs: []netip.AddrPort{serverAddr("b")}}}
+	n.peers.core.named = map[string]Appointment{"sentinel": {Addrs: []netip.AddrPort{serverAddr("b")}}}
 	n.expect("b")
 	check(t, n.results["a"], "Sentinel has named")
 }

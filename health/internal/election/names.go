@@ -7,7 +7,6 @@ import (
 )
 
 // A name identifies a server unless it has ever listed several running instances at once, as a headless Service does.
-// All methods of Election here require the lock.
 
 // ServerName is a host name or an SRV target of a service.
 type ServerName struct {
@@ -56,13 +55,13 @@ func newDirectory(m Members) directory {
 }
 
 // isGroup reports whether a name is known to have listed several instances.
-func (p *Election) isGroup(name uint32) bool {
-	return slices.Contains(p.record.Groups[:], name) || slices.Contains(p.writer.Groups[:], name)
+func (p *core) isGroup(name uint32) bool {
+	return slices.Contains(p.Record.Groups[:], name) || slices.Contains(p.Writer.Groups[:], name)
 }
 
 // identifies reports whether a name stands for one server now. The only name of a service does not, because the
 // operator can move it (move.go).
-func (p *Election) identifies(name uint32) bool {
+func (p *core) identifies(name uint32) bool {
 	addrs := p.names.byName[name].Addrs
 	if name == p.names.only || len(addrs) == 0 || p.isGroup(name) {
 		return false
@@ -71,14 +70,14 @@ func (p *Election) identifies(name uint32) bool {
 }
 
 // oneInstance reports whether all servers that respond at some addresses are the same running instance.
-func (p *Election) oneInstance(addrs []netip.AddrPort) bool {
+func (p *core) oneInstance(addrs []netip.AddrPort) bool {
 	var first *peer
 	for _, addr := range addrs {
-		switch s := p.servers[addr]; {
+		switch s := p.Servers[addr]; {
 		case s == nil || !s.responds():
 		case first == nil:
 			first = s
-		case !same(first.occupant.run, s.occupant.run):
+		case !same(first.Occupant.Run, s.Occupant.Run):
 			return false
 		}
 	}
@@ -86,7 +85,7 @@ func (p *Election) oneInstance(addrs []netip.AddrPort) bool {
 }
 
 // nameAt returns a name that identifies the server at an address, or 0. Of several names, it prefers the given one.
-func (p *Election) nameAt(addr netip.AddrPort, preferred uint32) (found uint32) {
+func (p *core) nameAt(addr netip.AddrPort, preferred uint32) (found uint32) {
 	for _, name := range p.names.byAddr[addr] {
 		if (found == 0 || name == preferred) && p.identifies(name) {
 			found = name
@@ -96,8 +95,8 @@ func (p *Election) nameAt(addr netip.AddrPort, preferred uint32) (found uint32) 
 }
 
 // recordGroups records the names that list several instances.
-func (p *Election) recordGroups() {
-	r := p.record
+func (p *core) recordGroups() {
+	r := p.Record
 	for name, n := range p.names.byName {
 		if !p.isGroup(name) && p.severalInstances(n.Addrs) {
 			r.Groups = r.Groups.merge(GroupNames{name})
@@ -112,10 +111,10 @@ func (p *Election) recordGroups() {
 }
 
 // severalInstances reports whether two servers have run at the same time at some addresses.
-func (p *Election) severalInstances(addrs []netip.AddrPort) bool {
+func (p *core) severalInstances(addrs []netip.AddrPort) bool {
 	for i, a := range addrs {
 		for _, b := range addrs[:i] {
-			if s, o := p.servers[a], p.servers[b]; s != nil && o != nil && s.runsBeside(o) {
+			if s, o := p.Servers[a], p.Servers[b]; s != nil && o != nil && s.runsBeside(o) {
 				return true
 			}
 		}
@@ -125,8 +124,8 @@ func (p *Election) severalInstances(addrs []netip.AddrPort) bool {
 
 // runsBeside reports whether two servers are different instances, rather than one instance before and after a restart.
 func (s *peer) runsBeside(o *peer) bool {
-	overlap := s.heard.After(o.occupant.since) && o.heard.After(s.occupant.since)
-	return s.responds() && o.responds() && overlap && !same(s.occupant.run, o.occupant.run)
+	overlap := s.Heard.After(o.Occupant.Since) && o.Heard.After(s.Occupant.Since)
+	return s.responds() && o.responds() && overlap && !same(s.Occupant.Run, o.Occupant.Run)
 }
 
 // hadSeveralServers reports whether a release that records no names has seen several servers.

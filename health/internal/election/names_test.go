@@ -213,7 +213,7 @@ func TestRestartedPrimaryAwaitsALookup(t *testing.T) {
 	s.stop(db1)
 	s.stop(db2)
 	n.expect("")
-	m, lookups := n.peers.members, 0
+	m, lookups := n.peers.core.members, 0
 	m.Lookup = func() { lookups++ }
 	for i := range m.Names {
 		m.Names[i].Resolved = s.tick()
@@ -315,6 +315,7 @@ func TestNameAlternatesBetweenAddressesOfOneInstance(t *testing.T) {
 }
 
 func TestOnlyNameMovesBack(t *testing.T) {
+	reasons := map[string]string{"copy": "may be cached", "promotion": "promoted later", "failover": "it had failed"}
 	for _, tt := range []struct {
 		name, engine string
 		change       func(s *namedService, old, next *Standing)
@@ -355,6 +356,9 @@ func TestOnlyNameMovesBack(t *testing.T) {
 			s.servers["a"] = old
 			s.point("db", "a")
 			n.expect("b")
+			if reason, ok := reasons[tt.name]; ok {
+				n.expectConflict("a", reason)
+			}
 			s.now = s.now.Add(s.ttl)
 			n.expect("b") // no lookup has succeeded since
 			s.resolve()
@@ -381,7 +385,7 @@ func TestOnlyNameMoves(t *testing.T) {
 		s.node(n.peers.Primary()).expect("b")
 		s.stop(s.servers["b"])
 		n.expect("")
-		check(t, n.peers.appoint(serverAddr("a"), s.tick()), "")
+		check(t, n.peers.Appoint(serverAddr("a")), "")
 		n.expect("a")
 		s.reboot(old, "a")
 		n.expect("a")
@@ -462,7 +466,7 @@ func TestOnlyNameIsEdited(t *testing.T) {
 		for _, step := range []struct{ name, addr string }{{"green", "b"}, {"blue", "a"}} {
 			s.dns = map[string]string{step.name: step.addr}
 			s.resolve()
-			m := n.peers.members
+			m := n.peers.core.members
 			m.Removed = n.peers.Primary().Addr
 			n.peers.SetMembers(m)
 			n.expect(step.addr)
@@ -509,7 +513,7 @@ func TestOnlyNameSwitchesBack(t *testing.T) {
 		n.expect("")
 		n.blind = ""
 		s.point("db", "a")
-		n.peers.Leave(serverAddr("b"), n.peers.servers[serverAddr("b")].follower) // it is neither listed nor healthy
+		n.peers.Leave(serverAddr("b"), n.peers.followers[serverAddr("b")]) // it is neither listed nor healthy
 		delete(s.servers, "b")
 		n.expect(want)
 	}
@@ -640,7 +644,7 @@ func TestServersAtRandomAddresses(t *testing.T) {
 				s.resolve()
 				for i, n := range s.nodes {
 					n.expect(s.dns[primary])
-					s.nodes[1-i].peers.adopt(n.peers.Primary(), s.tick())
+					s.nodes[1-i].peers.Adopt(n.peers.Primary())
 				}
 			},
 		})

@@ -10,7 +10,7 @@ import "time"
 const minRedoWork = 4096
 
 // RedoRange is the part of InnoDB's log that a server's process has written. The zero value means unknown.
-type RedoRange struct{ start, end uint64 }
+type RedoRange struct{ Start, End uint64 }
 
 func ParseRedoRange(status map[string]string) RedoRange {
 	end, written := ParseCount(status["Innodb_lsn_current"]), status["Innodb_os_log_written"]
@@ -22,9 +22,9 @@ func ParseRedoRange(status map[string]string) RedoRange {
 
 // redoHistory follows the LSN of one data directory.
 type redoHistory struct {
-	first        uint64 // the earliest known LSN
-	step         uint64 // the latest growth between two probes
-	transactions uint64 // the number of GTIDs at that time
+	First        uint64 // the earliest known LSN
+	Step         uint64 // the latest growth between two probes
+	Transactions uint64 // the number of GTIDs at that time
 }
 
 // RestartPoint describes the next process of a MariaDB server that keeps its data directory. The zero value means
@@ -37,19 +37,19 @@ type RestartPoint struct {
 
 // matches reports whether a server's process has started at this point.
 func (r RestartPoint) matches(st Standing) bool {
-	return r.MinLSN != 0 && st.ID == r.Server && st.Redo.start >= r.MinLSN && st.Redo.start <= r.MaxLSN
+	return r.MinLSN != 0 && st.ID == r.Server && st.Redo.Start >= r.MinLSN && st.Redo.Start <= r.MaxLSN
 }
 
 // restartPoint returns the point that follows a server's last response.
 func (h *redoHistory) restartPoint(last Standing) RestartPoint {
-	if h.first == 0 || last.Redo.end < h.first+minRedoWork {
+	if h.First == 0 || last.Redo.End < h.First+minRedoWork {
 		return RestartPoint{}
 	}
-	if h.transactions < last.Transactions-last.Transactions/8 {
+	if h.Transactions < last.Transactions-last.Transactions/8 {
 		return RestartPoint{} // the LSN does not show the writes to other storage engines
 	}
-	unseen := 2*h.step + (last.Redo.end-h.first)/8
-	return RestartPoint{Server: last.ID, MinLSN: last.Redo.end, MaxLSN: last.Redo.end + unseen}
+	unseen := 2*h.Step + (last.Redo.End-h.First)/8
+	return RestartPoint{Server: last.ID, MinLSN: last.Redo.End, MaxLSN: last.Redo.End + unseen}
 }
 
 // continues reports whether a restarted server has the data directory of its last response.
@@ -60,11 +60,11 @@ func (h *redoHistory) continues(last, next Standing) bool {
 // note records a response. sameData says that it is from the data directory of the last response.
 func (h *redoHistory) note(last, next Standing, sameData bool) {
 	switch {
-	case !sameData || h.first == 0 || last.Redo.end == 0:
-		*h = redoHistory{first: next.Redo.start, transactions: next.Transactions}
-	case next.Redo.end > last.Redo.end && next.Session == last.Session:
-		h.step = next.Redo.end - last.Redo.end
-		h.transactions = next.Transactions
+	case !sameData || h.First == 0 || last.Redo.End == 0:
+		*h = redoHistory{First: next.Redo.Start, Transactions: next.Transactions}
+	case next.Redo.End > last.Redo.End && next.Session == last.Session:
+		h.Step = next.Redo.End - last.Redo.End
+		h.Transactions = next.Transactions
 	}
 }
 
@@ -74,17 +74,17 @@ func (s *peer) resumes(r PrimaryRecord) bool {
 }
 
 // recordRestartPoint is called when this node stops receiving a server's responses. An outdated point would match an
-// older copy of the data, so the primary's next response to any node removes it. The lock is held.
-func (p *Election) recordRestartPoint(s *peer, now time.Time) {
-	if s.screening.verified && s.Redo.end > p.record.Directory.Restart.MinLSN {
-		p.setRestartPoint(s, s.screening.redo.restartPoint(s.Standing), now)
+// older copy of the data, so the primary's next response to any node removes it.
+func (p *core) recordRestartPoint(s *peer, now time.Time) {
+	if s.Screening.Verified && s.Redo.End > p.Record.Directory.Restart.MinLSN {
+		p.setRestartPoint(s, s.Screening.Redo.restartPoint(s.Standing), now)
 	}
 }
 
-// setRestartPoint sets DataDirectory.Restart if s is the recorded primary. The lock is held.
-func (p *Election) setRestartPoint(s *peer, point RestartPoint, now time.Time) {
-	r := p.record
-	if s == p.servers[p.primary] && !p.members.Incomplete && point != r.Directory.Restart {
+// setRestartPoint sets DataDirectory.Restart if s is the recorded primary.
+func (p *core) setRestartPoint(s *peer, point RestartPoint, now time.Time) {
+	r := p.Record
+	if s == p.Servers[p.Primary] && !p.members.Incomplete && point != r.Directory.Restart {
 		r.Directory.Restart = point
 		r.Revision = nextVersion(r.Revision, now)
 		p.setRecord(r)

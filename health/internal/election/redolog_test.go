@@ -46,11 +46,11 @@ func TestOutdatedRestartPoint(t *testing.T) {
 	t.Run("the primary has written more", func(t *testing.T) {
 		n := startWithRedo(t, 59000, 1000)
 		other := n.restart()
-		other.peers.adopt(n.stop().peers.Primary(), n.tick())
-		n.servers["a"].Redo.end += 500
+		other.peers.Adopt(n.stop().peers.Primary())
+		n.servers["a"].Redo.End += 500
 		other.expect("a")
 		n = n.restart()
-		n.peers.adopt(other.peers.Primary(), n.tick())
+		n.peers.Adopt(other.peers.Primary())
 		n.servers["a"] = withoutGTIDs(RedoRange{60016, 60016}, 2)
 		n.expect("")
 	})
@@ -70,6 +70,52 @@ func TestOutdatedRestartPoint(t *testing.T) {
 	})
 }
 
+func TestRestartPointIsRecordedOnlyWhenThePrimaryIsLost(t *testing.T) {
+	a := serverAddr("a")
+	for name, happen := range map[string]func(*testNode){
+		"a reload replaces the checker": func(n *testNode) {
+			n.peers.Keep(a)
+			n.peers.Leave(a, n.peers.followers[a])
+		},
+		"records of other nodes may be missing": func(n *testNode) {
+			n.peers.SetMembers(Members{Incomplete: true})
+			n.stop()
+		},
+		"another node has heard from the primary since": func(n *testNode) {
+			r := n.losePrimary().peers.Primary()
+			r.Directory.Restart = RestartPoint{}
+			r.Revision++
+			n.peers.Adopt(r)
+			n.stop()
+		},
+		"a replica fails": func(n *testNode) {
+			replica := *n.servers["a"]
+			replica.Role, replica.Replicates, replica.Link = failure.Replica, true, LinkUp
+			n.servers["b"] = &replica
+			n.expect("a")
+			n.servers["b"] = nil
+			n.peers.Leave(serverAddr("b"), n.peers.followers[serverAddr("b")])
+		},
+	} {
+		n := startWithRedo(t, 59000, 1000)
+		happen(n)
+		if point := n.peers.Primary().Directory.Restart; point != (RestartPoint{}) {
+			t.Errorf("%s: the record has the point %+v", name, point)
+		}
+	}
+}
+
+func TestLostDataDoesNotKeepChangingTheRecord(t *testing.T) {
+	n := startWithRedo(t, 59000, 1000).losePrimary()
+	n.servers["a"] = withoutGTIDs(RedoRange{50000, 50000}, 2)
+	n.expect("")
+	before := n.peers.Primary()
+	n.expect("")
+	if after := n.peers.Primary(); !after.Equal(before) {
+		t.Errorf("the record has changed from %+v to %+v", before, after)
+	}
+}
+
 // startWithRedo returns a node that has seen the LSN of the primary grow.
 func startWithRedo(t *testing.T, lsn, growth uint64) *testNode {
 	primary := mysqlStanding(failure.Primary, 0, 100, 1)
@@ -77,7 +123,7 @@ func startWithRedo(t *testing.T, lsn, growth uint64) *testNode {
 	n := newTestService(t, primary, readOnly()).start(PrimaryRecord{})
 	n.expect("a")
 	primary.Transactions += 100
-	primary.Redo.end += growth
+	primary.Redo.End += growth
 	n.expect("a")
 	return n
 }
@@ -96,8 +142,8 @@ func (n *testNode) losePrimary() *testNode {
 
 // stop ends the checks, as in a shutdown.
 func (n *testNode) stop() *testNode {
-	for addr, s := range n.peers.servers {
-		n.peers.Leave(addr, s.follower)
+	for addr, f := range n.peers.followers {
+		n.peers.Leave(addr, f)
 	}
 	return n
 }

@@ -23,15 +23,13 @@ type ReplicaState struct {
 	MaxLag   time.Duration // of the check
 }
 
-// ReplicaState returns the last findings about a server.
-func (p *Election) ReplicaState(addr netip.AddrPort, now time.Time) ReplicaState {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s := p.servers[addr]
-	if s == nil || !s.answered || s.gone {
+// replicaState implements Election.ReplicaState.
+func (p *core) replicaState(addr netip.AddrPort, now time.Time) ReplicaState {
+	s := p.Servers[addr]
+	if s == nil || !s.Answered || s.Gone {
 		return ReplicaState{}
 	}
-	if s.Everywhere || (s.claims && (!s.circular || cmp.Or(s.twinOf, addr) == p.at)) {
+	if s.Everywhere || (s.Claims && (!s.Circular || cmp.Or(s.TwinOf, addr) == p.At)) {
 		return ReplicaState{Role: failure.Primary}
 	}
 	fault := cmp.Or(p.divergenceFault(s), s.replicationFault(), p.sourceFault(s, now), p.historyFault(s))
@@ -47,12 +45,12 @@ func (p *Election) ReplicaState(addr netip.AddrPort, now time.Time) ReplicaState
 	return found
 }
 
-// lastWritten returns the primary's last known position, or 0. The lock is held.
-func (p *Election) lastWritten() uint64 {
-	if len(p.written) == 0 {
+// lastWritten returns the primary's last known position, or 0.
+func (p *core) lastWritten() uint64 {
+	if len(p.Written) == 0 {
 		return 0
 	}
-	return p.written[len(p.written)-1].position
+	return p.Written[len(p.Written)-1].Position
 }
 
 // replicationFault returns what a replica itself reports about broken replication, or "".
@@ -65,13 +63,13 @@ func (s *peer) replicationFault() string {
 
 // reconnects reports whether a MySQL replica has lost its link. Without a grant, MariaDB shows only a link that works.
 func (s *peer) reconnects() bool {
-	hadLink := s.Replicates && !s.MultiPrimary && s.Broken == "" && !s.linked.IsZero()
+	hadLink := s.Replicates && !s.MultiPrimary && s.Broken == "" && !s.Linked.IsZero()
 	return s.Link != LinkUp && (s.Connecting || hadLink)
 }
 
-// sourceFault returns why the source of a replica does not have the primary's changes, or "". The lock is held.
-func (p *Election) sourceFault(s *peer, now time.Time) (fault string) {
-	for addr, source := range p.servers {
+// sourceFault returns why the source of a replica does not have the primary's changes, or "".
+func (p *core) sourceFault(s *peer, now time.Time) (fault string) {
+	for addr, source := range p.Servers {
 		if !p.replicatesFrom(s, addr) {
 			continue
 		}
@@ -80,9 +78,9 @@ func (p *Election) sourceFault(s *peer, now time.Time) (fault string) {
 			if p.primaryFeedsNothing() {
 				fault = max(fault, "it is connected to another server than the primary")
 			}
-		case source.claims && !source.circular && !p.hasMovedOn(s, source) && p.isRejected(addr, now):
+		case source.Claims && !source.Circular && !p.hasMovedOn(s, source) && p.isRejected(addr, now):
 			fault = max(fault, "it follows "+upstream.Show(addr)+", which is not the primary")
-		case !source.claims && !source.Everywhere && source.replicationFault() != "":
+		case !source.Claims && !source.Everywhere && source.replicationFault() != "":
 			fault = max(fault, "it follows "+upstream.Show(addr)+", whose replication is broken")
 		default:
 			return ""
@@ -91,13 +89,12 @@ func (p *Election) sourceFault(s *peer, now time.Time) (fault string) {
 	return fault
 }
 
-// historyFault reports a Redis replica that follows neither a server of the service nor the history of its master. The
-// lock is held.
-func (p *Election) historyFault(s *peer) (fault string) {
+// historyFault reports a Redis replica that follows neither a server of the service nor the history of its master.
+func (p *core) historyFault(s *peer) (fault string) {
 	if s.Link != LinkUp || len(s.Sources) == 0 {
 		return ""
 	}
-	for addr, o := range p.servers {
+	for addr, o := range p.Servers {
 		if p.replicatesFrom(s, addr) || o.Parent == s.Sources[0] {
 			return ""
 		}
@@ -108,25 +105,25 @@ func (p *Election) historyFault(s *peer) (fault string) {
 	return fault
 }
 
-// primaryFeedsNothing reports whether the primary is known to have no replica. The lock is held.
-func (p *Election) primaryFeedsNothing() bool {
-	primary := p.servers[cmp.Or(p.writerPrimary(), p.primary)]
+// primaryFeedsNothing reports whether the primary is known to have no replica.
+func (p *core) primaryFeedsNothing() bool {
+	primary := p.Servers[cmp.Or(p.writerPrimary(), p.Primary)]
 	return primary != nil && primary.responds() && primary.ForkedAt != 0 && !primary.Feeds // one query returns both
 }
 
 // hasMovedOn reports whether a PostgreSQL standby keeps pace with the primary rather than with the source that it names.
-// It names its former source until its next restartpoint. The lock is held.
-func (p *Election) hasMovedOn(s, source *peer) bool {
-	primary := p.servers[cmp.Or(p.writerPrimary(), p.primary)]
+// It names its former source until its next restartpoint.
+func (p *core) hasMovedOn(s, source *peer) bool {
+	primary := p.Servers[cmp.Or(p.writerPrimary(), p.Primary)]
 	distance := func(to *peer) uint64 { return max(s.Position, to.Position) - min(s.Position, to.Position) }
 	return source.Lineage.Timeline != 0 && primary != nil && distance(primary) <= distance(source)
 }
 
-// isRejected reports whether a server that claims to be the primary has lost to another server. The lock is held.
-func (p *Election) isRejected(addr netip.AddrPort, now time.Time) bool {
+// isRejected reports whether a server that claims to be the primary has lost to another server.
+func (p *core) isRejected(addr netip.AddrPort, now time.Time) bool {
 	if writer := p.writerPrimary(); writer.IsValid() {
-		o := p.servers[writer]
-		return addr != writer && (o == nil || !same(o.occupant.run, p.servers[addr].occupant.run))
+		o := p.Servers[writer]
+		return addr != writer && (o == nil || !same(o.Occupant.Run, p.Servers[addr].Occupant.Run))
 	}
-	return len(p.contested) == 0 && failure.Classify(p.verdict(addr, now)).Definite()
+	return len(p.Contested) == 0 && failure.Classify(p.verdict(addr, now)).Definite()
 }

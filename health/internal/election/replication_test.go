@@ -41,13 +41,13 @@ func TestReplicaOfWrongSource(t *testing.T) {
 func TestStandbyOfReplacedPrimary(t *testing.T) {
 	addr := func(port uint16) netip.AddrPort { return netip.AddrPortFrom(netip.IPv6Loopback(), port) }
 	for position, broken := range map[uint64]bool{900: true, 500: false} {
-		p := Election{writer: PrimaryRecord{Addr: addr(2)}, servers: map[netip.AddrPort]*peer{
-			addr(1): {answered: true, claims: true, Standing: Standing{ID: 1, Position: 900, Lineage: Lineage{Timeline: 1}}},
-			addr(2): {answered: true, claims: true, Standing: Standing{ID: 2, Position: 490, Lineage: Lineage{Timeline: 2}}},
-			addr(3): {answered: true, Standing: Standing{Link: LinkUp, Sources: []uint64{1}, Position: position}},
+		p := core{Writer: PrimaryRecord{Addr: addr(2)}, Servers: map[netip.AddrPort]*peer{
+			addr(1): {Answered: true, Claims: true, Standing: Standing{ID: 1, Position: 900, Lineage: Lineage{Timeline: 1}}},
+			addr(2): {Answered: true, Claims: true, Standing: Standing{ID: 2, Position: 490, Lineage: Lineage{Timeline: 2}}},
+			addr(3): {Answered: true, Standing: Standing{Link: LinkUp, Sources: []uint64{1}, Position: position}},
 		}}
 		p.locate()
-		if got := p.ReplicaState(addr(3), time.Now()).Fault; (got != "") != broken {
+		if got := p.replicaState(addr(3), time.Now()).Fault; (got != "") != broken {
 			t.Errorf("at position %d: got the fault %q, want one: %t", position, got, broken)
 		}
 	}
@@ -55,13 +55,13 @@ func TestStandbyOfReplacedPrimary(t *testing.T) {
 
 func TestStandbyOfStoppingPrimary(t *testing.T) {
 	for _, feeds := range []bool{false, true} {
-		p := Election{record: PrimaryRecord{Addr: serverAddr("b")}, servers: map[netip.AddrPort]*peer{
-			serverAddr("a"): {answered: true, probed: time.Now(), gone: true, Standing: Standing{ID: 1}},
-			serverAddr("b"): {answered: true, claims: true, Standing: Standing{ID: 2, Feeds: feeds, Evidence: Evidence{ForkedAt: 9}}},
-			serverAddr("c"): {answered: true, Standing: Standing{Link: LinkUp, Sources: []uint64{1}}},
+		p := core{Record: PrimaryRecord{Addr: serverAddr("b")}, Servers: map[netip.AddrPort]*peer{
+			serverAddr("a"): {Answered: true, Probed: time.Now(), Gone: true, Standing: Standing{ID: 1}},
+			serverAddr("b"): {Answered: true, Claims: true, Standing: Standing{ID: 2, Feeds: feeds, Evidence: Evidence{ForkedAt: 9}}},
+			serverAddr("c"): {Answered: true, Standing: Standing{Link: LinkUp, Sources: []uint64{1}}},
 		}}
 		p.locate()
-		if got := p.ReplicaState(serverAddr("c"), time.Now()).Fault; (got == "") != feeds {
+		if got := p.replicaState(serverAddr("c"), time.Now()).Fault; (got == "") != feeds {
 			t.Errorf("the primary has a standby: %t; got the fault %q", feeds, got)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // Before each election, package eligibility screens the servers. This file passes it the evidence and applies its
-// verdicts. All functions here require the lock.
+// verdicts.
 
 // farOlder is how much of the primary's work a promoted server must lack to count as outdated.
 const farOlder = 5 * time.Second
@@ -36,25 +36,25 @@ type Evidence struct {
 
 // screening is what the screening remembers about a server.
 type screening struct {
-	verdict   eligibility.Verdict
-	since     time.Time // see eligibility.Server.Since
-	seen      time.Time // start of the probe of its last response
-	moved     time.Time // when it was first seen at its position
-	following time.Time // see eligibility.Server.Following
-	pause     pause
-	redo      redoHistory
-	blocked   bool       // see eligibility.Server.Blocked
-	verified  bool       // it has been a replica or the primary since its data may last have been replaced
-	split     bool       // its last response had the verdict eligibility.Split
-	outdated  bool       // it was fenced because of eligibility.Outdated
-	trail     []progress // its latest positions, one a second
+	Verdict   eligibility.Verdict
+	Since     time.Time // see eligibility.Server.Since
+	Seen      time.Time // start of the probe of its last response
+	Moved     time.Time // when it was first seen at its position
+	Following time.Time // see eligibility.Server.Following
+	Pause     pause
+	Redo      redoHistory
+	Blocked   bool       // see eligibility.Server.Blocked
+	Verified  bool       // it has been a replica or the primary since its data may last have been replaced
+	Split     bool       // its last response had the verdict eligibility.Split
+	Outdated  bool       // it was fenced because of eligibility.Outdated
+	Trail     []progress // its latest positions, one a second
 }
 
 // pause is a period in which a Galera donor commits nothing.
 type pause struct {
-	since        time.Time // zero = the server is no donor
-	transactions uint64
-	waited       bool // work has been pending
+	Since        time.Time // zero = the server is no donor
+	Transactions uint64
+	Waited       bool // work has been pending
 }
 
 // note records a response. last is the previous response.
@@ -62,31 +62,31 @@ func (c *screening) note(last Standing, o Observation) {
 	st := o.Standing
 	changed := st.Role != last.Role || st.Lineage != last.Lineage
 	if changed || st.Session != last.Session || st.Members != last.Members {
-		c.since = o.End
+		c.Since = o.End
 	}
 	if changed || st.Position < last.Position {
-		c.outdated = false
-		c.trail = nil
+		c.Outdated = false
+		c.Trail = nil
 	}
 	if st.Position != last.Position {
-		c.moved = o.End
+		c.Moved = o.End
 	}
 	c.noteDonor(o)
 	switch {
 	case !st.follows() || st.Broken != "":
-		c.following = time.Time{}
-	case c.following.IsZero():
-		c.following = o.End
+		c.Following = time.Time{}
+	case c.Following.IsZero():
+		c.Following = o.End
 	}
-	sameData := st.Session == last.Session || sameProcess(last, st, c.seen) || c.redo.continues(last, st)
-	c.redo.note(last, st, sameData)
-	c.verified = st.follows() || (c.verified && sameData)
-	c.seen = o.Start
-	if n := len(c.trail); n == 0 || o.End.Sub(c.trail[n-1].at) >= time.Second {
-		c.trail = append(c.trail, progress{o.End, st.Position})
+	sameData := st.Session == last.Session || sameProcess(last, st, c.Seen) || c.Redo.continues(last, st)
+	c.Redo.note(last, st, sameData)
+	c.Verified = st.follows() || (c.Verified && sameData)
+	c.Seen = o.Start
+	if n := len(c.Trail); n == 0 || o.End.Sub(c.Trail[n-1].At) >= time.Second {
+		c.Trail = append(c.Trail, progress{o.End, st.Position})
 	}
-	for len(c.trail) > 1 && o.End.Sub(c.trail[1].at) > 2*farOlder {
-		c.trail = slices.Delete(c.trail, 0, 1)
+	for len(c.Trail) > 1 && o.End.Sub(c.Trail[1].At) > 2*farOlder {
+		c.Trail = slices.Delete(c.Trail, 0, 1)
 	}
 }
 
@@ -104,21 +104,21 @@ func (c *screening) noteDonor(o Observation) {
 	st := o.Standing
 	switch {
 	case !st.Donor:
-		c.pause = pause{}
-	case c.pause.since.IsZero() || st.Transactions != c.pause.transactions:
-		c.pause = pause{since: o.Start, transactions: st.Transactions, waited: st.Waiting}
+		c.Pause = pause{}
+	case c.Pause.Since.IsZero() || st.Transactions != c.Pause.Transactions:
+		c.Pause = pause{Since: o.Start, Transactions: st.Transactions, Waited: st.Waiting}
 	case st.Waiting:
-		c.pause.waited = true
+		c.Pause.Waited = true
 	}
-	c.blocked = c.pause.waited && o.Start.Sub(c.pause.since) > o.Detection
+	c.Blocked = c.Pause.Waited && o.Start.Sub(c.Pause.Since) > o.Detection
 }
 
 // retained returns the findings that stay valid when another server becomes the primary or the active server.
 func (c *screening) retained() screening {
-	return screening{split: c.split, pause: c.pause}
+	return screening{Split: c.Split, Pause: c.Pause}
 }
 
-func (s *peer) eligible() bool { return s.screening.verdict == eligibility.Eligible }
+func (s *peer) eligible() bool { return s.Screening.Verdict == eligibility.Eligible }
 
 // farBehind reports whether a promoted server lacks what a primary had written farOlder before the promotion was seen.
 // If the primary has not been watched for that long, its first known position counts.
@@ -127,38 +127,38 @@ func (s *peer) farBehind(primary *peer) bool {
 		return false // a Redis master has restarted, so the positions belong to different histories
 	}
 	var written uint64
-	for i, w := range primary.screening.trail {
-		if i == 0 || s.screening.since.Sub(w.at) >= farOlder {
-			written = w.position
+	for i, w := range primary.Screening.Trail {
+		if i == 0 || s.Screening.Since.Sub(w.At) >= farOlder {
+			written = w.Position
 		}
 	}
 	return s.ForkedAt != 0 && s.ForkedAt < written
 }
 
 // screen updates the identity of the data and the verdicts.
-func (p *Election) screen(now time.Time) {
+func (p *core) screen(now time.Time) {
 	p.recordRewind(now)
-	addrs := slices.DeleteFunc(p.addrs(), func(addr netip.AddrPort) bool { return p.servers[addr].isTwin() })
+	addrs := slices.DeleteFunc(p.addrs(), func(addr netip.AddrPort) bool { return p.Servers[addr].isTwin() })
 	in := p.describe(addrs)
 	identity, verdicts := eligibility.Decide(in)
 	p.recordIdentity(identity, now)
 	for i, verdict := range verdicts {
-		s := p.servers[addrs[i]]
+		s := p.Servers[addrs[i]]
 		if verdict == eligibility.Outdated { // a fence outlasts the primary and this process
 			p.setFence(addrs[i], Rival, now)
-			s.screening.outdated = true
+			s.Screening.Outdated = true
 			verdict = eligibility.Eligible
 		}
 		if verdict == eligibility.LostData && s.responds() { // writes to the wrong data could reach the point
 			p.setRestartPoint(s, RestartPoint{}, now)
 		}
 		if s.responds() && in.Complete {
-			s.screening.split = verdict == eligibility.Split
+			s.Screening.Split = verdict == eligibility.Split
 		}
-		if verdict == s.screening.verdict {
+		if verdict == s.Screening.Verdict {
 			continue
 		}
-		s.screening.verdict = verdict
+		s.Screening.Verdict = verdict
 		if verdict != eligibility.Pending || in.Complete { // otherwise the first probes are still running
 			p.probeOthers(netip.AddrPort{}, now)
 		}
@@ -169,47 +169,44 @@ func (p *Election) screen(now time.Time) {
 
 // decidingRecord returns the record of the service that writes to the servers, or else the service's own record,
 // and the location of its primary.
-func (p *Election) decidingRecord() (r PrimaryRecord, at netip.AddrPort) {
-	if p.writer.Addr.IsValid() || p.writer.Data.ID != 0 {
-		return p.writer, p.writerAt
+func (p *core) decidingRecord() (r PrimaryRecord, at netip.AddrPort) {
+	if p.Writer.Addr.IsValid() || p.Writer.Data.ID != 0 {
+		return p.Writer, p.WriterAt
 	}
-	return p.record, p.at
+	return p.Record, p.At
 }
 
 // describe returns the input of the rule.
-func (p *Election) describe(addrs []netip.AddrPort) eligibility.Service {
+func (p *core) describe(addrs []netip.AddrPort) eligibility.Service {
 	r, at := p.decidingRecord()
 	recorded := r.unlessFenced(at)
 	in := eligibility.Service{
 		Complete: !p.members.Incomplete && p.probedSince(time.Time{}, nil),
-		Identity: r.Data.ID, Fixed: p.writer.Data.ID != 0, Dropped: p.copiesDropped(r, at),
+		Identity: r.Data.ID, Fixed: p.Writer.Data.ID != 0, Dropped: p.copiesDropped(r, at),
 		Instance: r.Directory.Instance, MinTransactions: r.Directory.MinTransactions,
 	}
 	removed := p.isRemoved(r, at)
 	for _, addr := range addrs {
-		s := p.servers[addr]
-		if in.Identity == 0 && s.Identity != 0 && s.Identity == s.Lineage.System {
-			in.Identity = r.Lineage.System // earlier releases recorded PostgreSQL's identity only there
-		}
+		s := p.Servers[addr]
 		server := eligibility.Server{
-			Listed: p.listed(addr), Responds: s.responds(), Gone: s.gone, Recorded: addr == recorded,
-			Fenced: p.fenceIn(r, at, addr).Kind != Lifted && !removed, WasSplit: s.screening.split, Since: s.screening.since,
-			Identity: s.Identity, Writable: s.Role == failure.Primary, Following: s.screening.following, Source: s.SourceInstance,
+			Listed: p.listed(addr), Responds: s.responds(), Gone: s.Gone, Recorded: addr == recorded,
+			Fenced: p.fenceIn(r, at, addr).Kind != Lifted && !removed, WasSplit: s.Screening.Split, Since: s.Screening.Since,
+			Identity: s.Identity, Writable: s.Role == failure.Primary, Following: s.Screening.Following, Source: s.SourceInstance,
 			Instance: s.Instance, Transactions: s.Transactions,
-			Unverified: s.Standalone && !s.screening.verified && !removed && (addr != recorded || !s.resumes(r)),
+			Unverified: s.Standalone && !s.Screening.Verified && !removed && (addr != recorded || !s.resumes(r)),
 			Outside:    s.Outside, Minority: s.Minority, Members: s.Members,
-			Synced: s.Everywhere && s.Fault == nil && !s.Donor, Blocked: s.screening.blocked,
-			Hidden: s.NoIdentity && (addr != recorded || !same(r.Server.Run, s.occupant.run)),
+			Synced: s.Everywhere && s.Fault == nil && !s.Donor, Blocked: s.Screening.Blocked,
+			Hidden: s.NoIdentity && (addr != recorded || !same(r.Server.Run, s.Occupant.Run)),
 			Feeds:  s.Feeds, Behind: p.mayBeOutdated(addr),
 		}
 		ahead, proven := p.standbyAhead(s)
 		server.MayBeRewound = ahead != 0
 		server.Rewound = proven || (server.Recorded && (r.Directory.Rewound || r.Lineage.follows(s.Lineage)))
-		if primary := p.servers[recorded]; primary != nil {
+		if primary := p.Servers[recorded]; primary != nil {
 			server.Replays = s.replays(primary)
 		}
-		if s.missed == 0 {
-			server.Probed = s.probed
+		if s.Missed == 0 {
+			server.Probed = s.Probed
 		}
 		in.Servers = append(in.Servers, server)
 	}
@@ -217,12 +214,12 @@ func (p *Election) describe(addrs []netip.AddrPort) eligibility.Service {
 }
 
 // mayBeOutdated reports whether a server would take over, and is far behind the primary or cannot be compared yet.
-func (p *Election) mayBeOutdated(addr netip.AddrPort) bool {
-	s, primary := p.servers[addr], p.servers[p.primary]
+func (p *core) mayBeOutdated(addr netip.AddrPort) bool {
+	s, primary := p.Servers[addr], p.Servers[p.Primary]
 	if primary == nil || s.ForkedAt == 0 || p.members.Incomplete || !p.succeeds(addr) {
 		return false
 	}
-	return primary.probed.IsZero() || s.farBehind(primary)
+	return primary.Probed.IsZero() || s.farBehind(primary)
 }
 
 // refusals explains the verdicts.
@@ -238,8 +235,8 @@ var refusals = map[eligibility.Verdict]string{
 }
 
 // refusal returns the result of the check for a server that is not eligible. It is a conflict if weir primary applies.
-func (p *Election) refusal(s *peer, want failure.Role) error {
-	verdict := s.screening.verdict
+func (p *core) refusal(s *peer, want failure.Role) error {
+	verdict := s.Screening.Verdict
 	err := &failure.RoleError{Reason: refusals[verdict]}
 	switch verdict {
 	case eligibility.Pending:
@@ -252,7 +249,7 @@ func (p *Election) refusal(s *peer, want failure.Role) error {
 		eligibility.Outside:
 		err.OtherData = true
 		hasRole := s.Role == want || s.Everywhere
-		err.Conflict = hasRole && (want == failure.Primary || (s.hasOtherData() && p.writer.Data.ID == 0))
+		err.Conflict = hasRole && (want == failure.Primary || (s.hasOtherData() && p.Writer.Data.ID == 0))
 	}
 	return err
 }

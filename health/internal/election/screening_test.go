@@ -68,9 +68,9 @@ func TestNewIdentity(t *testing.T) {
 		reader.peers.FollowWriter(n.peers.Primary())
 		other.expect("")
 		reader.expect("b")
-		check(t, n.peers.appoint(serverAddr("a"), s.tick()), "")
+		check(t, n.peers.Appoint(serverAddr("a")), "")
 		n.expect("a")
-		other.peers.adopt(n.peers.Primary(), s.tick())
+		other.peers.Adopt(n.peers.Primary())
 		other.expect("a")
 		reader.peers.FollowWriter(n.peers.Primary())
 		reader.expect("")
@@ -93,13 +93,6 @@ func TestNewIdentity(t *testing.T) {
 		s.servers["b"] = promoted
 		n.peers.SetMembers(Members{})
 		n.expect("b")
-	})
-	t.Run("an earlier release has stored the record", func(t *testing.T) {
-		s, n := start(t)
-		r := n.peers.Primary()
-		r.Data = DataIdentity{}
-		s.start(r).expect("")
-		s.start(PrimaryRecord{Addr: r.Addr}).expect("a")
 	})
 	t.Run("nothing is recorded", func(t *testing.T) {
 		s, _ := start(t)
@@ -141,7 +134,7 @@ func TestPrimaryReturnsFromSnapshot(t *testing.T) {
 				s.servers["b"], want = postgresServer(failure.Primary, 1, 2), "b"
 			case "accept":
 				primary.Position = 150
-				check(t, n.peers.appoint(serverAddr("a"), s.tick()), "")
+				check(t, n.peers.Appoint(serverAddr("a")), "")
 				if fault := n.peers.ReplicaState(serverAddr("b"), s.tick()).Fault; !strings.Contains(fault, "rebuilt") {
 					t.Errorf("the diverged standby has the fault %q, want advice to rebuild it", fault)
 				}
@@ -229,7 +222,7 @@ func TestFarOlderClaimant(t *testing.T) {
 				n.expect("")
 				s.start(n.peers.Primary()).expect("")
 				s.servers["a"] = primary
-				check(t, n.peers.appoint(serverAddr("b"), s.tick()), "")
+				check(t, n.peers.Appoint(serverAddr("b")), "")
 				n.expect("b")
 			})
 		}
@@ -267,7 +260,7 @@ func TestRedisMasterChangesItsHistoryTwice(t *testing.T) {
 			for _, history := range []uint64{1, 3, 4} {
 				s.servers["a"] = redisMaster(history, 0, false)
 				n.expect("a")
-				other.peers.adopt(n.peers.Primary(), s.tick())
+				other.peers.Adopt(n.peers.Primary())
 				other.expect("a")
 			}
 			s.now = s.now.Add(tt.delay)
@@ -288,7 +281,7 @@ func TestGroupQuorum(t *testing.T) {
 	s.servers["a"].Members = 0
 	s.servers["a"].AddGroup(map[string]string{"a": "ONLINE", "b": "UNREACHABLE", "c": "UNREACHABLE"}, "a")
 	n.expect("b")
-	check(t, n.peers.appoint(serverAddr("a"), s.tick()), "not in the majority")
+	check(t, n.peers.Appoint(serverAddr("a")), "not in the majority")
 
 	for _, st := range s.servers { // all restart without joining
 		*st = *mysqlStanding(failure.Primary, st.Instance, 0, 2)
@@ -322,7 +315,7 @@ func TestGaleraMembers(t *testing.T) {
 	s.servers["a"].Waiting = true
 	n.expect("ab") // the lock may be brief
 	n.expect("b")
-	n.peers.adopt(n.peers.Primary().Choose(serverAddr("b"), s.tick()), s.tick())
+	n.peers.Adopt(n.peers.Primary().Choose(serverAddr("b"), s.tick()))
 	n.expect("b")
 	s.servers["a"].Transactions++ // its transfer does not block it
 	n.probe("a")
@@ -332,6 +325,29 @@ func TestGaleraMembers(t *testing.T) {
 	n.expect("a")
 	s.servers["b"] = galeraMember(2, 2, 1)
 	n.expect("a")
+}
+
+// A member of the smaller group stays out although the node has been unable to compare the groups for a while.
+func TestSplitOutlastsMissingEvidence(t *testing.T) {
+	for name, interrupt := range map[string]func(*testNode){
+		"a lookup is pending": func(n *testNode) {
+			n.peers.SetMembers(Members{Incomplete: true})
+			n.settle()
+			n.peers.SetMembers(Members{})
+		},
+		"no server is reachable": func(n *testNode) {
+			n.blind = "abc"
+			n.settle()
+		},
+	} {
+		n := newTestService(t, galeraMember(1, 1, 2), galeraMember(1, 2, 2), galeraMember(1, 3, 1)).start(PrimaryRecord{})
+		n.check.Want = failure.Replica // several servers may pass
+		n.expect("ab")
+		interrupt(n)
+		if !n.peers.core.Servers[serverAddr("c")].Screening.Split {
+			t.Errorf("%s: the node has forgotten the split", name)
+		}
+	}
 }
 
 func TestMySQLDataDirectory(t *testing.T) {
@@ -359,7 +375,7 @@ func TestMySQLDataDirectory(t *testing.T) {
 	s.servers["b"].Evidence = Evidence{SourceInstance: 1} // it has not noticed that its source is gone
 	n.settle()
 	n.expect("")
-	check(t, n.peers.appoint(serverAddr("a"), s.tick()), "")
+	check(t, n.peers.Appoint(serverAddr("a")), "")
 	n.expect("a")
 }
 
@@ -421,7 +437,7 @@ func TestNoClientReachesOtherData(t *testing.T) {
 			"an earlier release returns the record": func(*rapid.T) {
 				r := writer.peers.Primary()
 				r.Data, r.Directory = DataIdentity{}, DataDirectory{}
-				writer.peers.adopt(r, s.tick())
+				writer.peers.Adopt(r)
 			},
 			"": func(t *rapid.T) {
 				reader.peers.FollowWriter(writer.peers.Primary())

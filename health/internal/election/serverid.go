@@ -34,21 +34,21 @@ func differ(a, b uint32) bool { return a != 0 && b != 0 && a != b }
 
 // occupant is what the server at an address has last reported about itself.
 type occupant struct {
-	self, run uint32
-	timeline  uint32    // see Lineage.timelineClaim
-	since     time.Time // end of the first response of this run
-	replica   bool      // it has been a replica in this run
+	Self, Run uint32
+	Timeline  uint32    // see Lineage.timelineClaim
+	Since     time.Time // end of the first response of this run
+	Replica   bool      // it has been a replica in this run
 }
 
 // note records a response.
 func (c *occupant) note(o Observation) {
 	st := o.Standing
-	if run := checksum(st.Run); run != c.run || c.since.IsZero() {
-		*c = occupant{run: run, since: o.End}
+	if run := checksum(st.Run); run != c.Run || c.Since.IsZero() {
+		*c = occupant{Run: run, Since: o.End}
 	}
-	c.self = checksum(st.Self)
-	c.timeline = st.Lineage.timelineClaim()
-	c.replica = c.replica || st.Role == failure.Replica
+	c.Self = checksum(st.Self)
+	c.Timeline = st.Lineage.timelineClaim()
+	c.Replica = c.Replica || st.Role == failure.Replica
 }
 
 // timelineClaim is claim for a lineage that outlasts a restart. For other lineages, it returns 0.

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/weirlb/weir/health/internal/failure"
@@ -15,39 +14,50 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// Election compares the servers of one service: which one is the primary (election.go), and how far the replicas are behind (lag.go). The
-// zero value is ready to use.
-type Election struct {
-	mu       sync.Mutex
-	servers  map[netip.AddrPort]*peer
-	members  Members
+// core makes the decisions of an Election. It takes no lock, calls no callback and reads no clock: the time is an
+// argument, and what must happen next is left in effects and in each peer's task.
+type core struct {
+	state
+	effects effects
+
+	members  Members // without Lookup
 	names    directory
-	onChange func()    // may be nil
-	changed  time.Time // of the last request to probe again; older responses must not be reused
-	adopted  time.Time // when another node last changed the primary; probes that began earlier are discarded
-
-	record    PrimaryRecord
-	writer    PrimaryRecord    // see FollowWriter
-	at        netip.AddrPort   // location of the record's primary; see locate
-	primary   netip.AddrPort   // at, or zero if that server is fenced
-	writerAt  netip.AddrPort   // location of the writer's primary
-	run       uint32           // the running instance at primary; 0 = unknown
-	unchecked []netip.AddrPort // addresses that led to that instance when their checkers stopped
-	departed  *peer            // the primary, after its checker has stopped; may be nil
-	ended     endedHistories   // of the primary
-	confirmed bool             // all other servers have been probed since the primary came back
-	contested []netip.AddrPort // servers that claim the role while nothing decides between them
-
-	multiWriter bool // see MultiWriter
-
-	written []progress // of the primary, in order of time and position
-	asked   time.Time  // when the primary last responded
-
-	sentinel Sentinels              // whose Sentinels are watched; zero = there are none
-	named    map[string]Appointment // by Sentinel, with its address
-	first    chan struct{}          // closed when enough Sentinels have responded
+	sentinel Sentinels              // without Client; zero = there are none
+	named    map[string]Appointment // by Sentinel
 	failed   map[string]error       // by Sentinel, until it responds again
-	unwatch  func()                 // ends the watch
+
+	inherited   map[netip.AddrPort]*peer // the previous process's servers, until they join
+	inheritedAt time.Time
+}
+
+// state is all that an election has learned. An upgrade passes it on as JSON, so its fields are exported at all levels.
+type state struct {
+	Servers map[netip.AddrPort]*peer
+	Changed time.Time // of the last request to probe again; older responses must not be reused
+	Adopted time.Time // when another node last changed the primary; probes that began earlier are discarded
+
+	Record    PrimaryRecord
+	Writer    PrimaryRecord    // see Election.FollowWriter
+	At        netip.AddrPort   // location of the record's primary; see locate
+	Primary   netip.AddrPort   // At, or zero if that server is fenced
+	WriterAt  netip.AddrPort   // location of the writer's primary
+	Run       uint32           // the primary's running instance; 0 = unknown
+	Unchecked []netip.AddrPort // addresses that led to that instance when their checkers stopped
+	Departed  *peer            // the primary, after its checker has stopped; may be nil
+	Ended     endedHistories   // of the primary
+	Confirmed bool             // all other servers have been probed since the primary came back
+	Contested []netip.AddrPort // servers that claim the role while nothing decides between them
+
+	MultiWriter bool // see Election.MultiWriter
+
+	Written []progress // of the primary, in order of time and position
+	Asked   time.Time  // when the primary last responded
+}
+
+// effects are the requests of the decisions to the owner of the service.
+type effects struct {
+	changed bool // see Election.OnChange
+	lookup  bool // see Members.Lookup
 }
 
 // Members is what the owner of a service knows about its servers.
@@ -76,153 +86,106 @@ type Members struct {
 // peer is what is known about one server.
 type peer struct {
 	Standing           // its last response
-	answered bool      // standing is set
-	probed   time.Time // start of the last finished probe; zero = none
-	heard    time.Time // start of the last probe that returned its role
-	missed   int       // consecutive probes without a response
-	counted  int       // missed, without extra probes
-	gone     bool      // so many that another server may take its place
+	Answered bool      // standing is set
+	Probed   time.Time // start of the last finished probe; zero = none
+	Heard    time.Time // start of the last probe that returned its role
+	Missed   int       // consecutive probes without a response
+	Counted  int       // missed, without extra probes
+	Gone     bool      // so many that another server may take its place
 
-	occupant  occupant
-	sighting  sighting       // as last recorded
-	twinOf    netip.AddrPort // zero unless it is a twin
-	screening screening
-	lockout   lockout
-	absence   absence
+	Occupant  occupant
+	Sighting  sighting       // as last recorded
+	TwinOf    netip.AddrPort // zero unless it is a twin
+	Screening screening
+	Lockout   lockout
+	Absence   absence
 
-	claims      bool      // it claims to be the primary
-	since       time.Time // since when it has done so without interruption
-	absent      time.Time // start of the last probe that found it a replica, or gone
-	promoted    time.Time // when it was seen to change from replica to primary without a restart; zero = it was not
-	onlyStopped bool      // MySQL: it stopped replicating while read_only was already off
-	tenure      time.Time // like since, but a few missed probes are no interruption
-	bypassed    bool      // MySQL: it has committed transactions since read_only was turned on
-	wasReplica  bool
-	circular    bool          // it takes part in circular replication
-	linked      time.Time     // when it was last connected to its source
-	behind      time.Duration // as last computed
+	Claims      bool      // it claims to be the primary
+	Since       time.Time // since when it has done so without interruption
+	Absent      time.Time // start of the last probe that found it a replica, or gone
+	Promoted    time.Time // when it was seen to change from replica to primary without a restart; zero = it was not
+	OnlyStopped bool      // MySQL: it stopped replicating while read_only was already off
+	Tenure      time.Time // like since, but a few missed probes are no interruption
+	Bypassed    bool      // MySQL: it has committed transactions since read_only was turned on
+	WasReplica  bool
+	Circular    bool          // it takes part in circular replication
+	Linked      time.Time     // when it was last connected to its source
+	Behind      time.Duration // as last computed
 
-	verdict   string             // last result for a server that claims the role; a change causes another probe
-	deposed   bool               // another server has become the primary, and no probe has reported that yet
-	interrupt context.CancelFunc // ends the running probe; nil = none
-	follower  *Follower
-	kept      bool // another follower will come
+	task `json:"-"`
+}
+
+// task is the part of a peer that concerns its checker in this process.
+type task struct {
+	checked bool   // it has a checker
+	kept    bool   // another checker will follow the current one
+	due     bool   // it must be probed again
+	deposed bool   // another server has become the primary, and no probe has reported that yet
+	result  string // the last one of a server that claims the role; a change causes another probe
+	resumed bool   // its last response came to the previous process
 }
 
 // responds reports whether the last probe returned the role of the server.
-func (s *peer) responds() bool { return s.answered && s.heard.Equal(s.probed) }
+func (s *peer) responds() bool { return s.Answered && s.Heard.Equal(s.Probed) }
 
-// A Follower wants to know when to probe a server again.
-type Follower struct{ Changed func() }
+func (s *peer) probeSoon() { s.due = true }
 
-func (s *peer) probeSoon() {
-	if s.follower != nil {
-		s.follower.Changed()
-	}
-}
-
-func (p *Election) Join(addr netip.AddrPort, f *Follower) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s := p.peer(addr)
-	s.follower, s.kept = f, false
+// join notes that a server has a checker.
+func (p *core) join(addr netip.AddrPort, now time.Time) {
+	s := p.peer(addr, now)
+	s.checked, s.kept = true, false
 	p.locate()
 }
 
-// Keep preserves what is known about a server when its checker stops the next time. Call it if another checker will follow.
-func (p *Election) Keep(addr netip.AddrPort) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if s := p.servers[addr]; s != nil {
-		s.kept = true
-	}
-}
-
-// Leave forgets a server, unless another follower has taken over or will do so.
-func (p *Election) Leave(addr netip.AddrPort, f *Follower) {
-	if unwatch := p.removeFollower(addr, f); unwatch != nil {
-		unwatch() // waits for goroutines that may need the lock
-	}
-}
-
-// removeFollower returns the function that stops watching the Sentinels if no follower remains, or else nil.
-func (p *Election) removeFollower(addr netip.AddrPort, f *Follower) func() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if s := p.servers[addr]; s != nil && s.follower == f {
-		s.follower = nil
-		if !s.kept && s.missed == 0 {
-			p.recordRestartPoint(s, time.Now())
-		}
-		if !s.kept && addr == p.at {
-			p.departed = s
-		}
-		if !s.kept {
-			p.rememberAddress(addr)
-			delete(p.servers, addr)
-			p.locate()
-		}
-		if !s.kept && s.claims {
-			p.probeOthers(addr, time.Now())
-		}
+// leave forgets a server whose checker has stopped, unless another checker will follow.
+func (p *core) leave(addr netip.AddrPort, now time.Time) {
+	s := p.Servers[addr]
+	s.checked = false
+	if s.kept {
 		s.kept = false
+		return
 	}
-	unwatch := p.unwatch
-	for _, s := range p.servers {
-		if s.follower != nil {
-			unwatch = nil
+	if s.Missed == 0 {
+		p.recordRestartPoint(s, now)
+	}
+	if addr == p.At {
+		p.Departed = s
+	}
+	p.rememberAddress(addr)
+	delete(p.Servers, addr)
+	p.locate()
+	if s.Claims {
+		p.probeOthers(addr, now)
+	}
+}
+
+// peer returns the server at an address, which it adds if necessary.
+func (p *core) peer(addr netip.AddrPort, now time.Time) *peer {
+	if s := p.Servers[addr]; s != nil {
+		return s
+	}
+	s := p.takeInherited(addr, now)
+	if s == nil {
+		s = new(peer)
+		if p.Confirmed {
+			s.Absent = now // it joins a service that has a primary
 		}
 	}
-	if unwatch != nil {
-		p.sentinel, p.unwatch, p.named, p.first = Sentinels{}, nil, nil, nil
+	if p.Servers == nil {
+		p.Servers = make(map[netip.AddrPort]*peer)
 	}
-	return unwatch
+	p.Servers[addr] = s
+	return s
 }
 
-func (p *Election) peer(addr netip.AddrPort) *peer {
-	if p.servers == nil {
-		p.servers = make(map[netip.AddrPort]*peer)
-	}
-	if p.servers[addr] == nil {
-		p.servers[addr] = new(peer)
-		if p.confirmed {
-			p.servers[addr].absent = time.Now() // it joins a service that has a primary
-		}
-	}
-	return p.servers[addr]
-}
-
-// OnChange sets a function that is called whenever the result of Primary or MultiWriter changes. It must not block or call methods of p.
-func (p *Election) OnChange(f func()) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.onChange = f
-}
-
-// Primary returns the current record.
-func (p *Election) Primary() PrimaryRecord {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.record
-}
-
-// PrimaryAddr returns the address at which this node finds the recorded primary. It is zero if none is recorded.
-func (p *Election) PrimaryAddr() netip.AddrPort {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.at
-}
-
-// SetMembers replaces what is known about the servers of the service.
-func (p *Election) SetMembers(m Members) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	now := time.Now()
+// setMembers implements Election.SetMembers.
+func (p *core) setMembers(m Members, now time.Time) {
 	before, waited := p.names, p.awaitsLookup(now)
 	completed := p.members.Incomplete && !m.Incomplete
 	waited = waited || p.nameHasMoved()
 	p.members = m
 	p.names = newDirectory(m)
+	p.inheritListed(now)
 	p.locate()
 	renamed := !maps.EqualFunc(before.byAddr, p.names.byAddr, slices.Equal)
 	if completed || waited || renamed {
@@ -230,94 +193,81 @@ func (p *Election) SetMembers(m Members) {
 	}
 }
 
-// Adopt merges a record from a file, an earlier process or another node.
-func (p *Election) Adopt(r PrimaryRecord) { p.adopt(r, time.Now()) }
-
-func (p *Election) adopt(r PrimaryRecord, now time.Time) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	old, oldAt := p.record, p.at
+// adopt implements Election.Adopt.
+func (p *core) adopt(r PrimaryRecord, now time.Time) {
+	old, oldAt := p.Record, p.At
 	p.setRecord(old.Merge(r))
 	p.adoptAppointment(old, now)
 	// What the servers reported before may predate what the other node has seen, and must not undo it.
-	if p.at != oldAt {
-		for _, s := range p.servers {
-			s.forget()
-		}
-		p.adopted, p.contested, p.confirmed = now, nil, old.Addr.IsValid() && !p.members.Incomplete
+	if p.At != oldAt {
+		p.forgetServers()
+		p.Adopted, p.Contested, p.Confirmed = now, nil, old.Addr.IsValid() && !p.members.Incomplete
 		p.probeOthers(netip.AddrPort{}, now)
 		return
 	}
-	if p.record.Data.ID != old.Data.ID && old.Data.ID != 0 {
-		for _, s := range p.servers {
-			s.forget()
-		}
-		p.adopted = now
+	if p.Record.Data.ID != old.Data.ID && old.Data.ID != 0 {
+		p.forgetServers()
+		p.Adopted = now
 		p.probeOthers(netip.AddrPort{}, now)
 	}
-	for addr, s := range p.servers {
-		if s.claims && addr != p.at && p.fenceIn(old, oldAt, addr).Kind != Lifted && p.fence(addr).Kind == Lifted {
+	for addr, s := range p.Servers {
+		if s.Claims && addr != p.At && p.fenceIn(old, oldAt, addr).Kind != Lifted && p.fence(addr).Kind == Lifted {
 			s.forget()
-			s.absent, s.wasReplica, p.adopted = now, true, now
+			s.Absent, s.WasReplica, p.Adopted = now, true, now
 			p.probeOthers(netip.AddrPort{}, now)
 		}
 	}
 	p.resolve(now)
 }
 
+// forgetServers drops the results of all probes of all servers.
+func (p *core) forgetServers() {
+	p.inherited = nil
+	for _, s := range p.Servers {
+		s.forget()
+	}
+}
+
 // forget drops the results of all probes.
 func (s *peer) forget() {
 	*s = peer{
-		linked: s.linked, deposed: s.deposed, interrupt: s.interrupt, follower: s.follower, kept: s.kept,
-		screening: s.screening.retained(), lockout: s.lockout, occupant: s.occupant, sighting: s.sighting,
+		Linked: s.Linked, task: s.task,
+		Screening: s.Screening.retained(), Lockout: s.Lockout, Occupant: s.Occupant, Sighting: s.Sighting,
 	}
+	s.result = ""
 }
 
 // setRecord replaces the record.
-func (p *Election) setRecord(r PrimaryRecord) {
-	old := p.record
+func (p *core) setRecord(r PrimaryRecord) {
+	old := p.Record
 	if r.Equal(old) {
 		return
 	}
-	p.record = r
-	p.ended = p.ended.after(old, r)
+	p.Record = r
+	p.Ended = p.Ended.after(old, r)
 	if r.Lineage.System != old.Lineage.System {
-		p.written = nil // positions in other data
+		p.Written = nil // positions in other data
 	}
 	if r.Since != old.Since {
-		p.departed = nil
+		p.Departed = nil
 	}
 	p.locate()
-	if p.onChange != nil {
-		p.onChange()
-	}
+	p.effects.changed = true
 }
 
 // addrs returns the addresses of all servers, in order.
-func (p *Election) addrs() []netip.AddrPort {
-	return slices.SortedFunc(maps.Keys(p.servers), netip.AddrPort.Compare)
+func (p *core) addrs() []netip.AddrPort {
+	return slices.SortedFunc(maps.Keys(p.Servers), netip.AddrPort.Compare)
 }
 
 // probeOthers has all servers but one probed again.
-func (p *Election) probeOthers(than netip.AddrPort, now time.Time) {
-	p.changed = now
-	for addr, s := range p.servers {
+func (p *core) probeOthers(than netip.AddrPort, now time.Time) {
+	p.Changed = now
+	for addr, s := range p.Servers {
 		if addr != than {
 			s.probeSoon()
 		}
 	}
-}
-
-// Begin registers a probe, which calls interrupt if the server is deposed meanwhile. It returns the earliest time of a usable response.
-func (p *Election) Begin(addr netip.AddrPort, interrupt context.CancelFunc) (notBefore time.Time) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s := p.peer(addr)
-	s.interrupt = interrupt
-	if s.deposed {
-		interrupt()
-	}
-	return p.changed
 }
 
 // DefaultFall is the default number of probes that a server may fail.
@@ -340,17 +290,14 @@ type Observation struct {
 	Detection  time.Duration // how long a fault must last until it may cost sessions
 }
 
-// Observe records the outcome of a probe, and returns the result of the check.
-func (p *Election) Observe(addr netip.AddrPort, o Observation, c Requirement) error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s := p.peer(addr)
-	s.interrupt = nil
+// observe implements Election.Observe.
+func (p *core) observe(addr netip.AddrPort, o Observation, c Requirement) error {
+	s := p.peer(addr, o.Start)
 	if s.deposed {
 		s.deposed = false
 		s.probeSoon()
 		if c.Want == failure.Primary && !p.isPrimary(addr) {
-			return &failure.RoleError{Reason: "is no longer the primary: the last one elected is " + upstream.Show(p.record.Addr)}
+			return &failure.RoleError{Reason: "is no longer the primary: the last one elected is " + upstream.Show(p.Record.Addr)}
 		}
 		return failure.ErrUndecided
 	}
@@ -360,112 +307,113 @@ func (p *Election) Observe(addr netip.AddrPort, o Observation, c Requirement) er
 	switch {
 	case errors.Is(o.Err, context.Canceled), failure.IsInconclusive(o.Err):
 		return o.Err
-	case o.Start.Before(p.adopted):
+	case o.Start.Before(p.Adopted):
 		return failure.ErrUndecided
 	case o.Err != nil:
 		p.noteFailure(addr, o, c.Fall)
 		p.resolve(o.End)
-		if s.lockout.active() && (c.Want == failure.Primary || s.lockout.appointed) {
+		if s.Lockout.active() && (c.Want == failure.Primary || s.Lockout.Appointed) {
 			return p.judgeLockout(addr, o.Err)
 		}
 		return s.markStopped(o.Err)
 	}
 	p.noteResponse(addr, o)
-	s.verdict = ""
+	s.result = ""
 	p.update(o.End)
 	err := p.judge(addr, c, o.End)
-	if s.claims {
-		s.verdict = fmt.Sprint(p.verdict(addr, o.End))
+	if s.Claims {
+		s.result = fmt.Sprint(p.verdict(addr, o.End))
 	}
 	p.probeChanged(o.End)
 	return err
 }
 
 // needsPositions reports whether a listed server is recorded with a timeline. A failed query must not waive that record.
-func (p *Election) needsPositions() bool {
-	return (p.record.Lineage.Timeline != 0 && p.primaryListed()) ||
-		(p.writer.Lineage.Timeline != 0 && p.listed(p.writerAt))
+func (p *core) needsPositions() bool {
+	return (p.Record.Lineage.Timeline != 0 && p.primaryListed()) ||
+		(p.Writer.Lineage.Timeline != 0 && p.listed(p.WriterAt))
 }
 
 // noteFailure records a probe that did not return a role.
-func (p *Election) noteFailure(addr netip.AddrPort, o Observation, fall int) {
-	s := p.servers[addr]
-	s.probed, s.verdict = o.Start, ""
-	s.lockout.note(o)
+func (p *core) noteFailure(addr netip.AddrPort, o Observation, fall int) {
+	s := p.Servers[addr]
+	s.Probed, s.result = o.Start, ""
+	s.Lockout.note(o)
 	result := failure.Classify(o.Err)
 	if result.RoleUnknown {
 		return
 	}
-	s.missed++
-	s.absence.restarted = s.absence.restarted || result.Kind == outcome.Refused || result.Kind == outcome.Stopping
+	s.Missed++
+	s.Absence.Restarted = s.Absence.Restarted || result.Kind == outcome.Refused || result.Kind == outcome.Stopping
 	if !o.Extra {
-		s.counted++
+		s.Counted++
 	}
-	if s.gone = s.gone || s.counted >= fall || !s.answered || result.Declared(); s.gone {
-		s.absent = o.Start
+	if s.Gone = s.Gone || s.Counted >= fall || !s.Answered || result.Declared(); s.Gone {
+		s.Absent = o.Start
 	}
-	if addr == p.at {
-		p.confirmed = false
+	if addr == p.At {
+		p.Confirmed = false
 	}
-	if s.missed == 1 {
+	if s.Missed == 1 {
 		p.recordRestartPoint(s, o.End)
 	}
-	if s.claims && s.missed == 1 {
-		p.recordWritten(s, max(s.written(), p.record.Directory.Written), o.End)
+	if s.Claims && s.Missed == 1 {
+		p.recordWritten(s, max(s.written(), p.Record.Directory.Written), o.End)
 		p.probeOthers(addr, o.End) // one of them may have been promoted
 	}
 }
 
 // noteResponse records the role that a server has reported.
-func (p *Election) noteResponse(addr netip.AddrPort, o Observation) {
-	s, st := p.servers[addr], o.Standing
-	if differ(s.occupant.run, checksum(st.Run)) {
+func (p *core) noteResponse(addr netip.AddrPort, o Observation) {
+	s, st := p.Servers[addr], o.Standing
+	s.resume(st)
+	if differ(s.Occupant.Run, checksum(st.Run)) {
 		p.forgetTwins(s)
 	}
-	s.absence.restarted = s.absence.restarted || p.mayHaveRestarted(s, st)
-	if st.NoIdentity && same(s.occupant.run, checksum(st.Run)) { // a running instance keeps its data
-		st.Identity, st.Lineage.System, st.NoIdentity = s.Identity, s.Identity, s.NoIdentity || !s.answered
+	s.Absence.Restarted = s.Absence.Restarted || p.mayHaveRestarted(s, st)
+	if st.NoIdentity && same(s.Occupant.Run, checksum(st.Run)) { // a running instance keeps its data
+		st.Identity, st.Lineage.System, st.NoIdentity = s.Identity, s.Identity, s.NoIdentity || !s.Answered
 		o.Standing = st
 	}
-	s.occupant.note(o)
-	s.screening.note(s.Standing, o)
-	s.lockout.note(o)
+	s.Occupant.note(o)
+	s.Screening.note(s.Standing, o)
+	s.Lockout.note(o)
 	switch {
 	case st.Role != failure.Primary || st.Replicates:
-		s.promoted = time.Time{}
-		s.onlyStopped = false
-	case s.answered && s.Session == st.Session && (s.Role != failure.Primary || s.Replicates):
-		s.promoted = o.End
-		s.onlyStopped = s.Role == failure.Primary
-	case s.answered && s.Session == st.Session && st.Parent != 0 && s.Lineage.History != st.Lineage.History:
-		s.promoted = o.End // it was a replica between two probes
-	case s.Role == failure.Primary && s.Replicates && st.HasSource && o.End.Sub(s.heard) < briefOutage:
-		s.onlyStopped = true // while the session was lost
+		s.Promoted = time.Time{}
+		s.OnlyStopped = false
+	case s.Answered && s.Session == st.Session && (s.Role != failure.Primary || s.Replicates):
+		s.Promoted = o.End
+		s.OnlyStopped = s.Role == failure.Primary
+	case s.Answered && s.Session == st.Session && st.Parent != 0 && s.Lineage.History != st.Lineage.History:
+		s.Promoted = o.End // it was a replica between two probes
+	case s.Role == failure.Primary && s.Replicates && st.HasSource && o.End.Sub(s.Heard) < briefOutage:
+		s.OnlyStopped = true // while the session was lost
 	case s.Lineage.History != st.Lineage.History:
-		s.promoted = time.Time{}
+		s.Promoted = time.Time{}
 	}
-	if (s.absence.restarted && s.missed > 0) || s.Lineage.History != st.Lineage.History || s.Replicates != st.Replicates {
-		s.tenure = o.End
+	if (s.Absence.Restarted && s.Missed > 0) || s.Lineage.History != st.Lineage.History || s.Replicates != st.Replicates {
+		s.Tenure = o.End
 	}
-	if s.claims && (s.missed > 0 || s.Lineage.History != st.Lineage.History || s.Replicates != st.Replicates) {
-		s.claims = false // the claim starts again
-		p.confirmed = p.confirmed && addr != p.at
+	if s.Claims && (s.Missed > 0 || s.Lineage.History != st.Lineage.History || s.Replicates != st.Replicates) {
+		s.Claims = false // the claim starts again
+		p.Confirmed = p.Confirmed && addr != p.At
 		p.probeOthers(addr, o.End)
 	}
-	s.bypassed = s.ReadOnly && st.ReadOnly && (s.bypassed || st.Transactions > s.Transactions)
+	s.Bypassed = s.ReadOnly && st.ReadOnly && (s.Bypassed || st.Transactions > s.Transactions)
 	if st.Link == LinkUp {
-		s.linked = o.End
+		s.Linked = o.End
 	}
-	s.Standing, s.answered, s.probed, s.heard, s.missed, s.gone = st, true, o.Start, o.Start, 0, false
-	s.counted = 0
+	s.Standing, s.Answered, s.Probed, s.Heard, s.Missed, s.Gone = st, true, o.Start, o.Start, 0, false
+	s.Counted = 0
 	p.locate()
 	p.reviewFence(addr, o.End)
 }
 
 // judge returns nil if a server that has just responded is what the check requires.
-func (p *Election) judge(addr netip.AddrPort, c Requirement, now time.Time) error {
-	s := p.servers[addr]
-	s.behind = 0
+func (p *core) judge(addr netip.AddrPort, c Requirement, now time.Time) error {
+	s := p.Servers[addr]
+	s.Behind = 0
 	switch {
 	case s.Fault != nil:
 		return s.Fault
@@ -473,7 +421,7 @@ func (p *Election) judge(addr netip.AddrPort, c Requirement, now time.Time) erro
 		return p.refusal(s, c.Want)
 	case s.Everywhere:
 		return nil
-	case s.claims:
+	case s.Claims:
 		return p.judgeClaim(addr, c, now)
 	case c.Want == failure.Primary && s.Role == failure.Primary && !p.probedSince(time.Time{}, nil):
 		return failure.ErrUndecided // the others may show that replication is circular
@@ -483,16 +431,16 @@ func (p *Election) judge(addr netip.AddrPort, c Requirement, now time.Time) erro
 		if s.Role == failure.Primary {
 			reason += ": it replicates from another server, although read_only is off"
 		}
-		onlyLocked := p.isPrimary(addr) && s.ReadOnly && !s.bypassed && (!s.Replicates || p.record.Replicates)
+		onlyLocked := p.isPrimary(addr) && s.ReadOnly && !s.Bypassed && (!s.Replicates || p.Record.Replicates)
 		return &failure.RoleError{Reason: reason, Standby: failure.Replica, Responds: onlyLocked}
 	}
 	return p.judgeLag(s, c.MaxLag, now)
 }
 
 // judgeClaim is judge for a server that claims to be the primary.
-func (p *Election) judgeClaim(addr netip.AddrPort, c Requirement, now time.Time) error {
-	s, err := p.servers[addr], p.verdict(addr, now)
-	s.screening.verified = s.screening.verified || err == nil
+func (p *core) judgeClaim(addr netip.AddrPort, c Requirement, now time.Time) error {
+	s, err := p.Servers[addr], p.verdict(addr, now)
+	s.Screening.Verified = s.Screening.Verified || err == nil
 	if err == nil && !s.isTwin() {
 		p.noteProgress(s.Position, c.MaxLag, now)
 		p.recordDirectory(s, now)
@@ -506,7 +454,7 @@ func (p *Election) judgeClaim(addr netip.AddrPort, c Requirement, now time.Time)
 }
 
 // sentinelVerdict returns nil if the Sentinels have named a server as the master.
-func (p *Election) sentinelVerdict(addr netip.AddrPort) error {
+func (p *core) sentinelVerdict(addr netip.AddrPort) error {
 	switch master := p.master(); {
 	case master == nil:
 		return fmt.Errorf("%w: no Sentinel has named the master of %s%s", failure.ErrRoleUnknown, p.sentinel.Master, p.sentinelTrouble())
@@ -523,20 +471,18 @@ type ServerReport struct {
 	Warning string
 }
 
-// Report returns the role and the lag of a server, and advice for the operator.
-func (p *Election) Report(addr netip.AddrPort) ServerReport {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s := p.servers[addr]
+// report implements Election.Report.
+func (p *core) report(addr netip.AddrPort) ServerReport {
+	s := p.Servers[addr]
 	switch {
-	case s == nil || !s.answered || s.gone:
+	case s == nil || !s.Answered || s.Gone:
 		return ServerReport{}
-	case s.eligible() && s.screening.blocked:
+	case s.eligible() && s.Screening.Blocked:
 		return ServerReport{Role: s.Role, Warning: "a state transfer or a backup lock may block writes, but no other server is synced"}
 	case !s.eligible():
 		return ServerReport{Role: s.Role, Warning: s.Warning}
-	case s.claims || s.Everywhere:
+	case s.Claims || s.Everywhere:
 		return ServerReport{Role: failure.Primary, Warning: s.Warning}
 	}
-	return ServerReport{Role: failure.Replica, Lag: s.behind, Warning: s.Warning}
+	return ServerReport{Role: failure.Replica, Lag: s.Behind, Warning: s.Warning}
 }

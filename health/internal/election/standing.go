@@ -50,9 +50,9 @@ type Standing struct {
 	Warning string             // for the operator
 
 	NoIdentity  bool  // PostgreSQL: it refuses the query for its identity
-	NoPositions error // PostgreSQL: why it reports neither a position nor a timeline; wraps failure.ErrRoleUnknown
+	NoPositions error `json:"-"` // PostgreSQL: why it reports neither a position nor a timeline; wraps failure.ErrRoleUnknown
 
-	Mismatch error // why the result of a Query is not the expected result
+	Mismatch error `json:"-"` // why the result of a Query is not the expected result
 }
 
 // Link is the state of the connection from a replica to its source.

@@ -10,18 +10,18 @@ const briefOutage = 30 * time.Second
 
 // merelyStopped reports whether a claimant has only stopped replicating, and has no more transactions than the primary.
 func (s *peer) merelyStopped(primary *peer) bool {
-	return s.onlyStopped && (s.HasSource || s.Transactions != 0) && s.Transactions <= primary.Transactions
+	return s.OnlyStopped && (s.HasSource || s.Transactions != 0) && s.Transactions <= primary.Transactions
 }
 
 // yieldsTo reports whether a claimant without proof of a promotion must wait for the failed primary, which may be nil.
 func (s *peer) yieldsTo(primary *peer, r PrimaryRecord, now time.Time) bool {
-	madeWritable := !s.promoted.IsZero() && !s.onlyStopped
-	if !s.HasSource || s.Replicates || madeWritable || primary == nil || primary.missed == 0 {
+	madeWritable := !s.Promoted.IsZero() && !s.OnlyStopped
+	if !s.HasSource || s.Replicates || madeWritable || primary == nil || primary.Missed == 0 {
 		return false
 	}
-	since := s.tenure
-	if since.IsZero() || (!primary.heard.IsZero() && primary.heard.Before(since)) {
-		since = primary.heard
+	since := s.Tenure
+	if since.IsZero() || (!primary.Heard.IsZero() && primary.Heard.Before(since)) {
+		since = primary.Heard
 	}
 	return s.lacksWritesOf(r) || s.lacksGTIDsOf(primary) || now.Sub(since) < briefOutage
 }
@@ -29,12 +29,12 @@ func (s *peer) yieldsTo(primary *peer, r PrimaryRecord, now time.Time) bool {
 // fellBehind reports whether a member of a ring must not replace the primary, which may be nil, because its replication
 // has broken for another reason than the primary's failure.
 func (s *peer) fellBehind(primary *peer, r PrimaryRecord) bool {
-	if !s.circular || s.MultiPrimary || primary == nil || primary.claims {
+	if !s.Circular || s.MultiPrimary || primary == nil || primary.Claims {
 		return false
 	}
 	lacks := s.lacksWritesOf(r) || s.lacksGTIDsOf(primary)
 	if s.Halted {
 		return lacks || s.Transactions == 0
 	}
-	return lacks && s.reconnects() && primary.heard.Sub(s.linked) > farOlder
+	return lacks && s.reconnects() && primary.Heard.Sub(s.Linked) > farOlder
 }

@@ -10,75 +10,67 @@ import (
 // Addresses that lead to one running instance are one server. One of them takes part in the election. The others are
 // its twins, and share its result.
 
-// maxUnchecked limits Election.unchecked.
+// maxUnchecked limits state.Unchecked.
 const maxUnchecked = 64
 
-// updateTwins finds the twins of writable servers. The lock is held.
-func (p *Election) updateTwins() {
+// updateTwins finds the twins of writable servers.
+func (p *core) updateTwins() {
 	used := make(map[uint32]netip.AddrPort) // by run
-	for _, addr := range slices.Insert(p.addrs(), 0, p.at) {
-		s := p.servers[addr]
+	for _, addr := range slices.Insert(p.addrs(), 0, p.At) {
+		s := p.Servers[addr]
 		if s == nil {
 			continue
 		}
-		s.twinOf = netip.AddrPort{}
-		if !s.answered || s.gone || s.occupant.run == 0 || len(p.sentinel.Servers) > 0 { // Sentinels name an address
+		s.TwinOf = netip.AddrPort{}
+		if !s.Answered || s.Gone || s.Occupant.Run == 0 || len(p.sentinel.Servers) > 0 { // Sentinels name an address
 			continue
 		}
 		writable := s.Role == failure.Primary && !s.Everywhere
-		first, found := used[s.occupant.run]
-		switch o := p.servers[first]; {
-		case !found && (writable || addr == p.at):
-			used[s.occupant.run] = addr
+		first, found := used[s.Occupant.Run]
+		switch o := p.Servers[first]; {
+		case !found && (writable || addr == p.At):
+			used[s.Occupant.Run] = addr
 		case !found || !writable || o == s:
-		case o.Role == failure.Primary || s.heard.Before(o.screening.since): // a demotion shows at one address first
-			s.twinOf = first
+		case o.Role == failure.Primary || s.Heard.Before(o.Screening.Since): // a demotion shows at one address first
+			s.TwinOf = first
 		}
 	}
 }
 
-// forgetTwins has the other addresses of a server probed again, because they may not have shown its restart yet. The
-// lock is held.
-func (p *Election) forgetTwins(s *peer) {
-	for _, o := range p.servers {
-		if o != s && o.responds() && o.occupant.run == s.occupant.run {
+// forgetTwins has the other addresses of a server probed again, because they may not have shown its restart yet.
+func (p *core) forgetTwins(s *peer) {
+	for _, o := range p.Servers {
+		if o != s && o.responds() && o.Occupant.Run == s.Occupant.Run {
 			o.forget()
-			o.occupant = occupant{}
+			o.Occupant = occupant{}
 			o.probeSoon()
 		}
 	}
 }
 
-func (s *peer) isTwin() bool { return s.twinOf.IsValid() }
+func (s *peer) isTwin() bool { return s.TwinOf.IsValid() }
 
-// screenTwins gives each twin the verdict about the data of its server. The lock is held.
-func (p *Election) screenTwins() {
-	for _, s := range p.servers {
-		if o := p.servers[s.twinOf]; o != nil {
-			s.screening.verdict = o.screening.verdict
+// screenTwins gives each twin the verdict about the data of its server.
+func (p *core) screenTwins() {
+	for _, s := range p.Servers {
+		if o := p.Servers[s.TwinOf]; o != nil {
+			s.Screening.Verdict = o.Screening.Verdict
 		}
 	}
 }
 
-// IsPrimary reports whether an address leads to the recorded primary, as far as its last response shows.
-func (p *Election) IsPrimary(addr netip.AddrPort) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return addr == p.at || p.isPrimary(addr)
-}
-
-// isPrimary reports whether an address leads to the primary. The lock is held.
-func (p *Election) isPrimary(addr netip.AddrPort) bool {
-	if s := p.servers[addr]; s != nil && s.occupant.run != 0 {
-		return addr == p.primary || s.occupant.run == p.run
+// isPrimary reports whether an address leads to the primary.
+func (p *core) isPrimary(addr netip.AddrPort) bool {
+	if s := p.Servers[addr]; s != nil && s.Occupant.Run != 0 {
+		return addr == p.Primary || s.Occupant.Run == p.Run
 	}
-	return addr == p.primary || slices.Contains(p.unchecked, addr)
+	return addr == p.Primary || slices.Contains(p.Unchecked, addr)
 }
 
-// rememberAddress keeps isPrimary true for an address whose checker stops. The lock is held.
-func (p *Election) rememberAddress(addr netip.AddrPort) {
-	p.unchecked = slices.DeleteFunc(p.unchecked, func(o netip.AddrPort) bool { return o == addr })
-	if same(p.servers[addr].occupant.run, p.run) {
-		p.unchecked = append(p.unchecked[max(len(p.unchecked)+1-maxUnchecked, 0):], addr)
+// rememberAddress keeps isPrimary true for an address whose checker stops.
+func (p *core) rememberAddress(addr netip.AddrPort) {
+	p.Unchecked = slices.DeleteFunc(p.Unchecked, func(o netip.AddrPort) bool { return o == addr })
+	if same(p.Servers[addr].Occupant.Run, p.Run) {
+		p.Unchecked = append(p.Unchecked[max(len(p.Unchecked)+1-maxUnchecked, 0):], addr)
 	}
 }

@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"encoding/json"
 	"net/netip"
 
 	"github.com/weirlb/weir/health/internal/election"
@@ -55,3 +56,9 @@ func (p *Peers) MultiWriter() bool { return p.election.MultiWriter() }
 
 // AssumeMultiWriter makes MultiWriter true until probes show otherwise. It is for the findings of an earlier process.
 func (p *Peers) AssumeMultiWriter() { p.election.AssumeMultiWriter() }
+
+// Export returns all that the role checks have learned, for the next process of an upgrade.
+func (p *Peers) Export() (json.RawMessage, error) { return p.election.Export() }
+
+// Import continues with the result of Export. Call it before SetMembers, and before any checker runs.
+func (p *Peers) Import(exported json.RawMessage) error { return p.election.Import(exported) }

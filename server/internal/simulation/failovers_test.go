@@ -226,7 +226,6 @@ func (w *world) lostData() {
 	w.choosePrimary()
 	w.pass(25 * second)
 	w.rebuildReplicas()
-	w.acceptedLoss = true
 }
 
 // backup makes a MySQL primary read-only for a while.

@@ -103,14 +103,13 @@ func (w *world) judge(v violation) {
 	name := w.explain(v)
 	if name == "" {
 		w.logf("VIOLATION: %v", v)
-		w.failure, w.over = v.String(), true
+		w.failure, w.over = &v, true
 		return
 	}
 	if !w.known[name] {
 		w.logf("KNOWN FAULT: %s: %v", name, v)
 	}
 	w.known[name] = true
-	w.over = w.roles // its record may stay wrong
 }
 
 // allows reports whether the manual has an exception for a violation's kind of client or node.
@@ -143,7 +142,7 @@ func (w *world) checkStatus() (n int) {
 			if isRate {
 				v.since -= 70 * second
 			}
-			if v.lists("check-login-rejected") && !w.had(string(rejecting)) {
+			if p.Code == "check-login-rejected" && !w.had(string(rejecting)) {
 				v.rule = wrongProblem
 			}
 			w.judge(v)

@@ -150,13 +150,12 @@ type world struct {
 	clients  []*client
 	messages []*message
 
-	servers      []*server
-	primary      *server // the rightful one; may be nil
-	staleAlias   *server // the name server returns it instead of the primary; may be nil
-	acceptedLoss bool    // in an earlier episode
-	addrs        byte    // used so far
-	histories    int     // used so far
-	lookupCode   int     // of the name server
+	servers    []*server
+	primary    *server // the rightful one; may be nil
+	staleAlias *server // the name server returns it instead of the primary; may be nil
+	addrs      byte    // used so far
+	histories  int     // used so far
+	lookupCode int     // of the name server
 
 	restless    bool // weir restarts during incidents
 	sticky      bool // the service has a stick table
@@ -168,8 +167,8 @@ type world struct {
 	permits   []*permit
 	permitted map[rule]int
 	known     map[string]bool
-	failure   string
-	over      bool // nothing more is judged
+	failure   *violation // the first that nothing permits or excuses; may be nil
+	over      bool       // nothing more is judged
 }
 
 func simulate(seed uint64, dir string) *world {
@@ -271,7 +270,7 @@ func (w *world) runEpisode(from []incident) {
 	w.expectShares()
 }
 
-// note records a step of the episode, by which known faults can be recognized.
+// note records a step of the episode.
 func (w *world) note(step string) {
 	w.logf("--- %s", step)
 	w.episode = append(w.episode, step)

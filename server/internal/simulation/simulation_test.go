@@ -5,6 +5,7 @@ package simulation
 import (
 	"fmt"
 	"iter"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -21,19 +22,25 @@ func TestSimulation(t *testing.T) {
 func TestSeedsOfFixedFaults(t *testing.T) {
 	judgeSeeds(t, slices.Values([]uint64{
 		45, 337, 485, 566, 624, 796, 1632, 100914, 101285, 102119, 102554, 201216, 201331, 206593, 500154,
-		501671, 502825,
+		501671, 502825, 102501, 208970, 502505, 502919, 504368, 504986,
 	}))
 }
 
 func judgeSeeds(t *testing.T, seeds iter.Seq[uint64]) {
+	total, failed := 0, make(map[rule][]uint64)
 	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			total++
 			w := runSeed(t, seed)
 			t.Log("timeline:\n" + strings.Join(w.timeline, "\n"))
-			if w.failure != "" {
-				t.Errorf("%s; repeat this with WEIR_SEEDS=%d", w.failure, seed)
+			if v := w.failure; v != nil {
+				failed[v.rule] = append(failed[v.rule], seed)
+				t.Errorf("%v; repeat this with WEIR_SEEDS=%d", v, seed)
 			}
 		})
+	}
+	for _, r := range slices.Sorted(maps.Keys(failed)) {
+		t.Logf("in %d of %d seeds, %s: %v", len(failed[r]), total, r, failed[r])
 	}
 }
 
@@ -56,7 +63,13 @@ func TestTimelinesRepeat(t *testing.T) {
 
 func TestKnownFaultsStillOccur(t *testing.T) {
 	for _, k := range knownFaults {
-		shows := func(seed uint64) bool { return runSeed(t, seed).known[k.name] }
+		shows := func(seed uint64) bool {
+			w := runSeed(t, seed)
+			if w.failure != nil {
+				t.Errorf("seed %d has another symptom than its known fault: %v", seed, w.failure)
+			}
+			return w.known[k.name] || t.Failed()
+		}
 		// Some faults are races between simultaneous timers, whose order no seed selects.
 		if !slices.ContainsFunc(slices.Repeat(k.seeds, 20), shows) {
 			t.Errorf("the seeds %v no longer show that %s; delete the entry if that is fixed", k.seeds, k.name)

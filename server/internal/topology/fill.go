@@ -16,6 +16,7 @@ import (
 // newPool returns a pool without backends. Event loops run its callbacks, so they must not block.
 func (t *Topology) newPool(service plan.ServiceKey) *Pool {
 	p := &Pool{service: service, work: t.work, choosers: t.choosers, wake: t.wake, lastHold: t.inheritedHold(service)}
+	p.peers = inheritedPeers(t, service)
 	p.failovers.loop = t.loop
 	p.failovers.unserved = func() unserved { return t.unservedOf(p) }
 	p.live = upstream.NewPool(service.String(), func(*upstream.Backend) {

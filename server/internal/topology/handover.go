@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"encoding/json"
 	"errors"
 	"net/netip"
 	"slices"
@@ -31,39 +32,23 @@ type inheritedState struct {
 	CookieKey []byte                  `json:"cookieKey,omitempty"`
 	Tickets   []tlsstore.TicketKey    `json:"tickets,omitempty"`
 	ResetKey  []byte                  `json:"resetKey,omitempty"`
+
+	Elections map[plan.ServiceKey]json.RawMessage `json:"elections,omitempty"` // see health.Peers.Export
 }
 
 // backendState is the health of a backend.
 type backendState struct {
-	Key      upstream.Key    `json:"key"`
-	Health   upstream.Health `json:"health"`
-	Since    time.Time       `json:"since"`
-	At       time.Time       `json:"at"`
-	Duration time.Duration   `json:"duration"`
-	Error    string          `json:"error,omitempty"`
-	Streak   int             `json:"streak"`
-
-	Extra        bool            `json:"extra,omitempty"`
-	FailingSince time.Time       `json:"failingSince,omitzero"`
-	Outcome      outcome.Outcome `json:"outcome,omitzero"`
+	Key upstream.Key `json:"key"`
+	health.Status
+	Error string `json:"error,omitempty"` // Status.Err
 
 	// Release 0.5.0 has these two in place of Outcome.
 	NetworkError bool `json:"networkError,omitempty"`
 	Responds     bool `json:"responds,omitempty"`
 
 	CheckedRole string           `json:"checkedRole,omitempty"` // see Backend.checkedRole
-	Role        health.Role      `json:"role,omitempty"`
-	Lag         time.Duration    `json:"lag,omitempty"`
-	Conflict    bool             `json:"conflict,omitempty"`
-	Standby     bool             `json:"standby,omitempty"`
-	Rejected    bool             `json:"rejected,omitempty"`
-	Warning     string           `json:"warning,omitempty"`
-	InService   time.Time        `json:"inService,omitzero"` // when its slow start began
-	Decision    cluster.Decision `json:"decision,omitzero"`  // only in a cluster
-
-	Agent       health.AgentState  `json:"agent,omitzero"`
-	Replication health.Replication `json:"replication,omitzero"`
-	HasResolved bool               `json:"hasResolved,omitempty"`
+	InService   time.Time        `json:"inService,omitzero"`    // when its slow start began
+	Decision    cluster.Decision `json:"decision,omitzero"`     // only in a cluster
 }
 
 // outcome returns Outcome, or what an earlier release has passed on of it.
@@ -81,7 +66,7 @@ func (t *Topology) inheritedState() inheritedState {
 	state := inheritedState{
 		Overrides: t.overrides.All(), Holds: t.holdStates(), Primaries: t.primaries.Collect(time.Now()),
 		CookieKey: t.http.cookieKey.bytes, Tickets: t.tls.TicketKeys(), ResetKey: t.http3.resetKey[:],
-		Unlisted: exportUnlisted(&t.drains),
+		Unlisted: exportUnlisted(&t.drains), Elections: exportElections(t),
 	}
 	for p, s := range t.sources {
 		switch list := s.endpoints(); {
@@ -98,13 +83,10 @@ func (t *Topology) inheritedState() inheritedState {
 			}
 			s := b.lastStatus()
 			saved := backendState{
-				Key: b.live.Key(), Health: b.live.Health(), Since: s.Since, At: s.At, Duration: s.Duration,
-				Streak: s.Streak, CheckedRole: b.checkedRole(), Role: s.Role, Lag: s.Lag, Conflict: s.Conflict,
-				Warning: s.Warning, InService: b.live.Status().Since, Decision: b.Decision(), Agent: s.Agent,
-				Standby: s.Standby, Rejected: s.Rejected, Extra: s.Extra, FailingSince: s.FailingSince,
-				NetworkError: s.Outcome.NetworkError() || s.Stopping(), Responds: s.Outcome.Responds,
-				Outcome: s.Outcome, Replication: s.Replication, HasResolved: s.HasResolved,
+				Key: b.live.Key(), Status: s, CheckedRole: b.checkedRole(), InService: b.live.Status().Since,
+				Decision: b.Decision(), NetworkError: s.Outcome.NetworkError() || s.Stopping(), Responds: s.Outcome.Responds,
 			}
+			saved.Health = b.live.Health()
 			if s.Err != nil {
 				saved.Error = s.Err.Error()
 			}
@@ -128,12 +110,8 @@ func (t *Topology) inherit(state inheritedState, now time.Time) {
 		copy(t.http3.resetKey[:], state.ResetKey)
 	}
 	for _, b := range state.Backends {
-		status := health.Status{
-			Health: b.Health, Since: b.Since, At: b.At, Duration: b.Duration, Streak: b.Streak,
-			Role: b.Role, Lag: b.Lag, Conflict: b.Conflict, Warning: b.Warning, Agent: b.Agent,
-			Standby: b.Standby, Rejected: b.Rejected, Extra: b.Extra, FailingSince: b.FailingSince,
-			Replication: b.Replication, HasResolved: b.HasResolved, Outcome: b.outcome(),
-		}
+		status := b.Status
+		status.Outcome = b.outcome()
 		if b.Error != "" {
 			status.Err = errors.New(b.Error)
 		}
@@ -143,6 +121,37 @@ func (t *Topology) inherit(state inheritedState, now time.Time) {
 		state.Primaries = primariesFromHealth(state.Backends, now)
 	}
 	t.primaries.Restore(state.Primaries)
+}
+
+// exportElections returns the state of each pool's role checks.
+func exportElections(t *Topology) map[plan.ServiceKey]json.RawMessage {
+	all := make(map[plan.ServiceKey]json.RawMessage)
+	for key, p := range t.pools {
+		if p.peers == nil || t.plan.Pool(key).Check.Role() == "" {
+			continue
+		}
+		state, err := p.peers.Export()
+		if err != nil {
+			t.log.Error("cannot pass on the findings of the role checks", "service", key.Name, "error", err)
+			continue
+		}
+		all[key] = state
+	}
+	return all
+}
+
+// inheritedPeers returns role checks that continue the predecessor's, or nil. Without them, the record of the primary
+// still applies.
+func inheritedPeers(t *Topology, service plan.ServiceKey) *health.Peers {
+	state, ok := t.inherited.state.Elections[service]
+	if !ok {
+		return nil
+	}
+	peers := newPeers(t.primaries)
+	if err := peers.Import(state); err != nil {
+		t.log.Warn("ignoring the previous process's findings about roles", "service", service.Name, "error", err)
+	}
+	return peers
 }
 
 // sourceState is what a successor knows of a source before its first result.

@@ -18,8 +18,7 @@ func (p *Pool) updateRoles(r *primaries.Registry, want *plan.Pool) {
 		return
 	}
 	if p.peers == nil {
-		p.peers = new(health.Peers)
-		p.peers.OnChange(r.SyncSoon)
+		p.peers = newPeers(r)
 	}
 	if want.Check.Params.Role.Want == "" {
 		return
@@ -33,6 +32,12 @@ func (p *Pool) updateRoles(r *primaries.Registry, want *plan.Pool) {
 		r.PrepareReader(p.service, p.peers, &m)
 	}
 	p.peers.SetMembers(m)
+}
+
+func newPeers(r *primaries.Registry) *health.Peers {
+	peers := new(health.Peers)
+	peers.OnChange(r.SyncSoon)
+	return peers
 }
 
 // membersOf describes the servers of a pool.
