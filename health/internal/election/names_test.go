@@ -306,7 +306,8 @@ func TestNameAlternatesBetweenAddressesOfOneInstance(t *testing.T) {
 		for _, addr := range []string{"b", "a", "b"} {
 			s.point("db", addr)
 			for _, probed := range []string{"a", "b"} {
-				if n.probe(probed); n.up() != "ab" {
+				n.probe(probed)
+				if n.up() != "ab" {
 					t.Fatalf("after the change to %s, the results are %v", addr, n.results)
 				}
 			}
