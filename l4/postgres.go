@@ -2,8 +2,6 @@ package l4
 
 import (
 	"cmp"
-	"encoding/binary"
-	"errors"
 	"slices"
 	"time"
 
@@ -76,36 +74,6 @@ func (postgresProtocol) login(c *downstreamConn) bool {
 	}
 	startPostgresLogin(c)
 	return true
-}
-
-// delaysRefusal declines encryption and waits for the login, because libpq shows no error that comes earlier.
-func (postgresProtocol) delaysRefusal(c *downstreamConn) bool {
-	held := c.client.Peeked()
-	kind, n, err := peek.Postgres(held)
-	if err != nil {
-		return errors.Is(err, peek.ErrShort) && c.phase == refusing && c.encryptionAnswered
-	}
-	repeated := c.encryptionAnswered && kind == peek.PostgresGSS
-	if (kind != peek.PostgresSSL && kind != peek.PostgresGSS) || len(held) > n || repeated {
-		return false
-	}
-	c.client.Consume(n)
-	c.encryptionAnswered = true
-	return c.client.Write([]byte{postgresNo}) == nil
-}
-
-// refusal returns an error message for a client that has sent its login. Many drivers retry after this message, but not
-// after a closed connection.
-func (postgresProtocol) refusal(c *downstreamConn, reason accesslog.Reason, last phase) []byte {
-	if last < queueing && reason != accesslog.NoBackend {
-		return nil
-	}
-	if kind, _, err := peek.Postgres(c.client.Peeked()); err != nil || kind != peek.PostgresStart {
-		return nil
-	}
-	const cannotConnectNow = "57P03"
-	fields := "SFATAL\x00VFATAL\x00C" + cannotConnectNow + "\x00M" + c.refusalText(reason) + "\x00\x00"
-	return append(binary.BigEndian.AppendUint32([]byte{'E'}, uint32(4+len(fields))), fields...)
 }
 
 // postgresYes and postgresNo are the answers to PostgreSQL's requests for encryption (PostgreSQL documentation, "SSL

@@ -97,12 +97,22 @@ func (l *postgresLogin) readEncryptionAnswer() {
 		c.connectFailed(accesslog.ConnectFailed, err)
 	case c.server.Peeked()[0] != postgresNo:
 		noteEncryptedLogin(c)
+		l.noteTLS(false)
 		l.finish(peek.PostgresRequestSize)
 	default:
+		l.noteTLS(true)
 		c.server.Consume(1)
 		c.client.Consume(peek.PostgresRequestSize)
 		l.step = awaitingClient
 		_ = c.client.Write([]byte{postgresNo}) // a failure shows when the client's login is read
+	}
+}
+
+// noteTLS records the server's answer for later refusals, if the client's request was for TLS.
+func (l *postgresLogin) noteTLS(declined bool) {
+	known := &l.conn.route.Service.declinesTLS
+	if kind, _, _ := peek.Postgres(l.conn.client.Peeked()); kind == peek.PostgresSSL && known.Load() != declined {
+		known.Store(declined)
 	}
 }
 

@@ -1,7 +1,7 @@
 package l4
 
 import (
-	"regexp"
+	"bytes"
 
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 )
@@ -9,24 +9,30 @@ import (
 // redisProtocol tells Redis clients when there is no server.
 type redisProtocol struct{}
 
-// redisCommand matches the start of a command: an array of strings.
-var redisCommand = regexp.MustCompile(`^\*[0-9]{1,7}\r\n\$`)
-
 func (redisProtocol) inspect(*downstreamConn) verdict { return passOn }
 func (redisProtocol) connected(*downstreamConn) bool  { return false }
 func (redisProtocol) login(*downstreamConn) bool      { return false }
 
-// delaysRefusal waits for the first bytes, which show whether the client speaks Redis without TLS.
+// delaysRefusal waits for complete commands, as a server does.
 func (redisProtocol) delaysRefusal(c *downstreamConn) bool {
-	return mayBeRedis(c) && len(c.client.Peeked()) == 0
+	if !mayBeRedis(c) {
+		return false
+	}
+	_, err := countRefusedCommands(c.client.Peeked())
+	return err != nil
 }
 
-// refusal returns the kind of error that a server sends while it is starting, which clients treat as temporary.
+// refusal responds like a server that is loading its data. Such a server runs commands such as AUTH, SELECT and
+// SUBSCRIBE, and drivers treat an error for them as fatal, so those clients get no message.
 func (redisProtocol) refusal(c *downstreamConn, reason accesslog.Reason, _ phase) []byte {
-	if !mayBeRedis(c) || !redisCommand.Match(c.client.Peeked()) {
+	if !mayBeRedis(c) {
 		return nil
 	}
-	return []byte("-LOADING " + c.refusalText(reason) + "\r\n")
+	n, _ := countRefusedCommands(c.client.Peeked())
+	if n == 0 {
+		return nil
+	}
+	return bytes.Repeat([]byte("-LOADING "+c.refusalText(reason)+"\r\n"), n)
 }
 
 func mayBeRedis(c *downstreamConn) bool {

@@ -50,16 +50,14 @@ func (c *downstreamConn) awaitsClientForRefusal() bool {
 
 // continueRefusal reads from the client until no protocol needs more.
 func (c *downstreamConn) continueRefusal() {
-	for {
-		err := c.client.Fill(peekLimit)
-		if err == eventloop.ErrAgain {
+	for c.awaitsClientForRefusal() {
+		if err := c.client.Fill(peekLimit); err == eventloop.ErrAgain {
 			return
-		}
-		if err != nil || !c.awaitsClientForRefusal() {
-			c.finishRefusal()
-			return
+		} else if err != nil {
+			break
 		}
 	}
+	c.finishRefusal()
 }
 
 func (c *downstreamConn) finishRefusal() {
@@ -69,7 +67,7 @@ func (c *downstreamConn) finishRefusal() {
 }
 
 func (c *downstreamConn) mayExplain(reason accesslog.Reason, last phase) bool {
-	return last < relaying && c.tls != accesslog.Passthrough && lacksServer[reason]
+	return last < relaying && lacksServer[reason] && (c.tls != accesslog.Passthrough || awaitsPostgresHandshake(c))
 }
 
 // refusalFor returns the message that tells a client in its own protocol that there is no server, or nil.

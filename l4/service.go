@@ -15,7 +15,8 @@ type Service struct {
 	pools        atomic.Pointer[[]*upstream.Pool] // of the chooser
 	nested       byPool[[]*Service]
 
-	postgres atomic.Bool // a client has started a PostgreSQL session
+	postgres    atomic.Bool // a client has started a PostgreSQL session
+	declinesTLS atomic.Bool // the last PostgreSQL server that weir saw respond to an SSLRequest has declined it
 }
 
 // NewService returns a service for the server's loops.

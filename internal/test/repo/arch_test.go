@@ -210,7 +210,7 @@ func init() {
 }
 
 // utilities are packages that import nothing of weir, and that every package may import.
-var utilities = []string{"internal/address", "internal/appproto", "internal/backoff", "internal/cadence", "internal/clustertag", "internal/command", "internal/dnswire", "internal/file/statefile", "internal/interference", "internal/network/guarantee", "internal/file/textfile", "internal/flavor", "internal/httpclient", "internal/localsocket", "internal/memory", "internal/multimap", "internal/network/ipset", "internal/network/nft", "internal/objectid", "internal/outcome", "internal/panics", "internal/provider/sorted", "internal/simulated", "internal/telemetry/journal", "internal/variable", "internal/versioninfo"}
+var utilities = []string{"internal/address", "internal/appproto", "internal/backoff", "internal/cadence", "internal/clustertag", "internal/command", "internal/dnswire", "internal/file/statefile", "internal/interference", "internal/network/guarantee", "internal/file/textfile", "internal/flavor", "internal/httpclient", "internal/localsocket", "internal/memory", "internal/multimap", "internal/network/ipset", "internal/network/nft", "internal/objectid", "internal/outcome", "internal/panics", "internal/provider/sorted", "internal/selfsigned", "internal/simulated", "internal/telemetry/journal", "internal/variable", "internal/versioninfo"}
 
 // testsMayImport lists further packages that tests may import: those of all packages ("*") and of some.
 var testsMayImport = map[string][]string{

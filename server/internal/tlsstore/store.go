@@ -2,13 +2,7 @@
 package tlsstore
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
-	"crypto/x509/pkix"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -17,6 +11,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/acme"
+	"github.com/weirlb/weir/internal/selfsigned"
 	"github.com/weirlb/weir/server/internal/certindex"
 	"github.com/weirlb/weir/server/internal/plan"
 )
@@ -79,7 +74,7 @@ func (s *Store) SetCertificates(to *plan.Plan, now time.Time) (old *plan.Certifi
 	certs := to.LoadedCertificates()
 	if (len(certs) == 0 || to.SelfSigned) && to.TerminatesTLS() {
 		if s.selfSigned == nil {
-			if s.selfSigned, err = newSelfSigned(now); err != nil {
+			if s.selfSigned, err = selfsigned.New(now); err != nil {
 				return nil, nil, err
 			}
 		}
@@ -95,34 +90,6 @@ func (s *Store) SetCertificates(to *plan.Plan, now time.Time) (old *plan.Certifi
 	}
 
 	return old, undo, nil
-}
-
-// selfSignedLifetime exceeds the uptime of any process. Clients reject the certificate anyway.
-const selfSignedLifetime = 10 * 365 * 24 * time.Hour
-
-// newSelfSigned creates the certificate that is used while none is configured.
-func newSelfSigned(now time.Time) (*tls.Certificate, error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return nil, fmt.Errorf("generate a key: %w", err)
-	}
-	template := &x509.Certificate{ // gets a random serial number
-		Subject:     pkix.Name{CommonName: "weir self-signed"},
-		DNSNames:    []string{"weir.invalid"},
-		NotBefore:   now.Add(-time.Hour),
-		NotAfter:    now.Add(selfSignedLifetime),
-		KeyUsage:    x509.KeyUsageDigitalSignature,
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	if err != nil {
-		return nil, fmt.Errorf("create a self-signed certificate: %w", err)
-	}
-	leaf, err := x509.ParseCertificate(der)
-	if err != nil {
-		return nil, fmt.Errorf("parse the self-signed certificate: %w", err)
-	}
-	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}, nil
 }
 
 // buildIndex indexes the configured certificates and the ACME certificates. An ACME certificate is the default only if

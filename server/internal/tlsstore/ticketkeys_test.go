@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/weirlb/weir/internal/selfsigned"
 	"github.com/weirlb/weir/server/internal/parttest"
 	"github.com/weirlb/weir/server/internal/plan"
 )
@@ -43,7 +44,7 @@ func TestTicketKeysRotate(t *testing.T) {
 func TestTicketsAreValidForTheSameSettings(t *testing.T) {
 	keys, _ := rotateTicketKeys(nil, time.Now())
 	others, _ := rotateTicketKeys(nil, time.Now())
-	certificate, err := newSelfSigned(time.Now())
+	certificate, err := selfsigned.New(time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
