@@ -57,6 +57,8 @@ type HealthCheck struct {
 
 	FallbackDatabase string `yaml:"fallbackDatabase" json:",omitzero" secret:"no" provider:"yes" doc:"Database for a postgres check with role or query, at a server that rejects the login to database. Default: the database in the URL of a server in listen, unless database or query is set."`
 
+	ClientCertificate *KeyPair `yaml:"clientCertificate" json:",omitzero" provider:"yes" doc:"Certificate that a postgres check presents if it uses TLS. Unlike tls, this key neither requires TLS nor enables verification. It replaces the certificates of tls and serversTransport."`
+
 	ExpectWithin int `yaml:"expectWithin" json:",omitzero" min:"0" max:"65536" provider:"yes" doc:"Number of bytes at the start of a response, or of its HTTP body, in which expect and regex must match. For the types tcp, tls and http. 0 means 64 KiB."`
 
 	Strict bool `yaml:"strict" json:",omitzero" provider:"yes" doc:"Fails a postgres or mysql check without role and query if the server is full or rejects the user. For mysql, a rejected login counts only if user is set."`
@@ -77,6 +79,7 @@ type CheckStep struct {
 type CheckTLS struct {
 	ServerName         string    `yaml:"serverName" secret:"no" provider:"yes" doc:"Server name to send (SNI) and to verify in the certificate. Default: the check's hostname, or else the server's host name or address."`
 	InsecureSkipVerify bool      `yaml:"insecureSkipVerify" provider:"yes" doc:"Disables verification of the server's certificate."`
+	SkipNameVerify     bool      `yaml:"skipNameVerify" json:",omitzero" provider:"yes" doc:"Accepts a certificate for any name if one of rootCAs has issued it, like sslmode=verify-ca. For the types postgres and mysql."`
 	RootCAs            []string  `yaml:"rootCAs" secret:"no" provider:"pem" doc:"CA certificates that verify the server's certificate, as PEM files or PEM text. Default: the system's CA certificates."`
 	Certificates       []KeyPair `yaml:"certificates" provider:"yes" doc:"Client certificates for servers that require mTLS."`
 }
@@ -230,6 +233,10 @@ func (h *HealthCheck) checkTLS(c *checker, at, family string) {
 		c.fail(at+".tls", "contradicts scheme: http", "remove one of them")
 	case h.Type == "dns" && family == "UDP":
 		c.fail(at+".tls", "has no effect for DNS over UDP", "remove it")
+	case h.TLS.SkipNameVerify && h.Type != "postgres" && h.Type != "mysql":
+		c.fail(at+".tls.skipNameVerify", "applies only to the types postgres and mysql", "set serverName instead")
+	case h.TLS.SkipNameVerify && len(h.TLS.RootCAs) == 0:
+		c.fail(at+".tls.skipNameVerify", "would accept any certificate of a public CA", "name your CA in rootCAs")
 	}
 }
 
@@ -365,33 +372,34 @@ var healthTypes = map[string][]string{
 
 // healthKeys lists the keys that apply to some check types only, with those types.
 var healthKeys = map[string][]string{
-	"connectTimeout":   {"tcp", "tls", "http", "grpc", "postgres", "mysql", "redis"},
-	"send":             {"tcp", "tls", "udp"},
-	"expect":           {"tcp", "tls", "udp", "http", "dns"},
-	"expectWithin":     {"tcp", "tls", "http"},
-	"steps":            {"tcp", "tls", "udp"},
-	"tls":              {"tcp", "tls", "http", "grpc", "postgres", "mysql", "redis", "mongodb", "patroni", "dns"},
-	"scheme":           {"http", "grpc", "patroni"},
-	"service":          {"grpc"},
-	"path":             {"http", "patroni", "tftp"},
-	"method":           {"http"},
-	"status":           {"http"},
-	"httpVersion":      {"http"},
-	"noDefaultHeaders": {"http"},
-	"maxStatus":        {"http"},
-	"strict":           {"postgres", "mysql"},
-	"headers":          {"http"},
-	"followRedirects":  {"http"},
-	"hostname":         {"http", "tls", "grpc"},
-	"role":             {"postgres", "mysql", "redis", "mongodb", "patroni"},
-	"passwordEnv":      {"postgres", "mysql", "redis", "radius"},
-	"sentinel":         {"redis"},
-	"user":             {"postgres", "mysql"}, // and redis, with role
-	"pgpassFile":       {"postgres"},
-	"database":         {"postgres"},
-	"fallbackDatabase": {"postgres"},
-	"query":            {"postgres", "mysql"},
-	"command":          {"command"},
-	"name":             {"dns"},
-	"recordType":       {"dns"},
+	"connectTimeout":    {"tcp", "tls", "http", "grpc", "postgres", "mysql", "redis"},
+	"send":              {"tcp", "tls", "udp"},
+	"expect":            {"tcp", "tls", "udp", "http", "dns"},
+	"expectWithin":      {"tcp", "tls", "http"},
+	"steps":             {"tcp", "tls", "udp"},
+	"tls":               {"tcp", "tls", "http", "grpc", "postgres", "mysql", "redis", "mongodb", "patroni", "dns"},
+	"scheme":            {"http", "grpc", "patroni"},
+	"service":           {"grpc"},
+	"path":              {"http", "patroni", "tftp"},
+	"method":            {"http"},
+	"status":            {"http"},
+	"httpVersion":       {"http"},
+	"noDefaultHeaders":  {"http"},
+	"maxStatus":         {"http"},
+	"strict":            {"postgres", "mysql"},
+	"headers":           {"http"},
+	"followRedirects":   {"http"},
+	"hostname":          {"http", "tls", "grpc"},
+	"role":              {"postgres", "mysql", "redis", "mongodb", "patroni"},
+	"passwordEnv":       {"postgres", "mysql", "redis", "radius"},
+	"sentinel":          {"redis"},
+	"user":              {"postgres", "mysql"}, // and redis, with role
+	"pgpassFile":        {"postgres"},
+	"clientCertificate": {"postgres"},
+	"database":          {"postgres"},
+	"fallbackDatabase":  {"postgres"},
+	"query":             {"postgres", "mysql"},
+	"command":           {"command"},
+	"name":              {"dns"},
+	"recordType":        {"dns"},
 }

@@ -271,6 +271,9 @@ func (u *urlEntry) databaseKeys() impliedKeys {
 	if s.OriginatesTLS() {
 		keys["serversTransport"] = impliedKeys{"tls": tls}
 	} else if checkKey(u.node, "tls") == nil {
+		if t.SkipName {
+			tls["skipNameVerify"] = "true"
+		}
 		check["tls"] = tls
 	}
 	return keys

@@ -107,6 +107,12 @@ func (c *Config) keyPairs() []keyPair {
 			pairs = append(pairs, keyPair{fmt.Sprintf("%s.certificates[%d]", t.at, i), cert.CertFile, cert.KeyFile})
 		}
 	}
+	for name, s := range sorted(c.TCP.Services) {
+		if l := s.LoadBalancer; l != nil && l.HealthCheck != nil && l.HealthCheck.ClientCertificate != nil {
+			at, cert := "tcp.services."+name+".loadBalancer.healthCheck.clientCertificate", l.HealthCheck.ClientCertificate
+			pairs = append(pairs, keyPair{at, cert.CertFile, cert.KeyFile})
+		}
+	}
 	return pairs
 }
 

@@ -18,7 +18,7 @@ func printProxy(flags string) (code int, stdout, stderr string) {
 }
 
 func withoutClientSettings(t *testing.T) {
-	for name := range strings.FieldsSeq("PGUSER PGDATABASE PGPASSWORD PGPASSFILE PGSSLMODE PGSSLROOTCERT MYSQL_USER " +
+	for name := range strings.FieldsSeq("PGUSER PGDATABASE PGPASSWORD PGPASSFILE PGSSLMODE PGSSLROOTCERT PGSSLCERT MYSQL_USER " +
 		"MYSQL_PWD REDISCLI_AUTH") {
 		t.Setenv(name, "")
 	}
@@ -155,6 +155,8 @@ func TestAddressesMeanTheSameInFlagsAndFiles(t *testing.T) {
 		{"postgres", "postgres://localhost", "srv://_pg._tcp.test"},
 		{"postgres", ":5433", "postgres://app@db1,db2/shop?sslmode=require"},
 		{"postgres", "postgres://", "postgres://db1?sslmode=verify-full&sslrootcert=/ca.pem"},
+		{"postgres", "postgres://", "postgres://db1?sslmode=verify-ca&sslrootcert=/ca.pem"},
+		{"mysql", "mysql://", "mysql://db1?ssl-mode=VERIFY_CA&ssl-ca=/ca.pem"},
 		{"mysql", "mariadb://:3306", "jdbc:mysql://app@db1/shop"},
 		{"mongodb", ":27017", "mongodb+srv://app@a.test/shop"},
 		{"redis", "redis://:6379", "rediss://db1:6380/0"},

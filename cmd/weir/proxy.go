@@ -44,7 +44,8 @@ Without --admin, the admin endpoint is on the first free port from 127.0.0.1:990
 Except for MongoDB, the health check of a database logs in. Without --user and --password-file, it
 reads the variables of the database's client:
 
-  postgres   PGUSER, PGPASSWORD, PGPASSFILE or ~/.pgpass; always PGDATABASE, PGSSLMODE, PGSSLROOTCERT
+  postgres   PGUSER, PGPASSWORD, PGPASSFILE or ~/.pgpass; always PGDATABASE, PGSSLMODE, PGSSLROOTCERT,
+             PGSSLCERT and PGSSLKEY, or the files in ~/.postgresql
   mysql      MYSQL_USER, MYSQL_PWD
   redis      REDISCLI_AUTH
 

@@ -86,6 +86,10 @@ func (s *Service) addLogin(a Address) error {
 		}
 		*have = cmp.Or(*have, add)
 	}
+	s.Login.VerifyCA = s.Login.VerifyCA || a.login.VerifyCA
+	if s.Login.Cert == "" {
+		s.Login.Cert, s.Login.Key = a.login.Cert, cmp.Or(a.login.Key, s.Login.Key)
+	}
 	return nil
 }
 
@@ -99,17 +103,20 @@ func (s *Service) OriginatesTLS() bool { return !s.From.TLS && s.serverTLS }
 type TLS struct {
 	RootCA   string // empty means the system's CAs
 	Insecure bool
+	SkipName bool // only the chain is verified; needs RootCA
 }
 
 // ServerTLS returns the settings for weir's own TLS connections to the servers, or nil if the URLs require none.
 func (s *Service) ServerTLS() *TLS {
-	switch l := s.Login; {
+	l := s.Login
+	skipName := l.RootCA != "" && (s.From.Scheme == "postgres" || s.From.Scheme == "mysql")
+	switch {
 	case l.RootCA == "system":
 		return &TLS{}
 	case s.serverTLS, l.SSLMode == "verify-full":
-		return &TLS{RootCA: l.RootCA}
+		return &TLS{RootCA: l.RootCA, SkipName: skipName && l.VerifyCA}
 	case l.SSLMode == "require":
-		return &TLS{RootCA: l.RootCA, Insecure: l.RootCA == ""}
+		return &TLS{RootCA: l.RootCA, Insecure: l.RootCA == "", SkipName: skipName}
 	}
 	return nil
 }

@@ -113,7 +113,9 @@ func (u connectionURL) redacted() (text string) {
 type Login struct {
 	User, Database string
 	SSLMode        string // disable, require, verify-full, or empty
+	VerifyCA       bool   // SSLMode is verify-full, but the URL does not ask to verify the name
 	RootCA         string // a file
+	Cert, Key      string // files of PostgreSQL's client certificate
 }
 
 // field returns the field for an option of a URL, or nil.
@@ -127,6 +129,10 @@ func (l *Login) field(option string) *string {
 		return &l.SSLMode
 	case "sslrootcert", "ssl-ca", "ssl_ca_certs", "tlscafile":
 		return &l.RootCA
+	case "sslcert":
+		return &l.Cert
+	case "sslkey":
+		return &l.Key
 	}
 	return nil
 }
@@ -154,6 +160,8 @@ func (u connectionURL) login() (l Login, err error) {
 		l.SSLMode = "disable"
 	case "require", "required", "skip-verify":
 		l.SSLMode = "require"
+	case "verify-ca", "verify_ca":
+		l.SSLMode, l.VerifyCA = "verify-full", true
 	default:
 		l.SSLMode = "verify-full"
 	}

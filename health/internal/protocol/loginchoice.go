@@ -3,6 +3,7 @@ package protocol
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/weirlb/weir/health/internal/failure"
 )
@@ -11,6 +12,8 @@ import (
 type loginChoice struct {
 	usesAlternative bool
 	held            bool // the server has not answered the last login, which was not the alternative
+
+	plaintextUntil time.Time // see Request
 }
 
 // alternativeOf returns the login to try if a server rejects l, or nil.
@@ -28,6 +31,7 @@ func alternativeOf(l login) login {
 // error is the alternative's. An unanswered login makes the next call begin with the alternative, because PgBouncer holds
 // the logins to a database that has recently rejected one.
 func (c *loginChoice) connect(ctx context.Context, req Request, l login) (*conversation, error) {
+	req.plaintextUntil = &c.plaintextUntil
 	first, second := l, alternativeOf(l)
 	swapped := second != nil && (c.usesAlternative || c.held)
 	if swapped {

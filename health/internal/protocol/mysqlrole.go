@@ -94,7 +94,7 @@ func startMySQLTLS(conn net.Conn, t target, addr netip.AddrPort, g mysqlGreeting
 	if err := write(conn, "the request for TLS", mysqlPacket(sequence, mysqlHead(mysqlTLS))); err != nil {
 		return nil, err
 	}
-	return encrypt(conn, cmp.Or(t.tls, &tls.Config{InsecureSkipVerify: true}), t.probeAddr(addr))
+	return encrypt(conn, t.sqlTLS(addr), t.probeAddr(addr))
 }
 
 const (

@@ -63,6 +63,9 @@ type TLS struct {
 	// to the server.
 	InsecureSkipVerify bool
 
+	// SkipNameVerify makes postgres and mysql verify only the certificate's chain.
+	SkipNameVerify bool
+
 	// Certificates are the client certificates. In TLS 1.3, a server can reject them only after the client has finished
 	// the handshake, so only probes that read a response detect it.
 	Certificates []tls.Certificate
@@ -143,6 +146,9 @@ type Login struct {
 	// FallbackDatabase is used at a PostgreSQL server that rejects the login to Database. It needs RoleCheck.Want or a
 	// Query.
 	FallbackDatabase string
+
+	// Certificate is presented to a PostgreSQL server if the connection uses TLS, with or without Params.TLS.
+	Certificate *tls.Certificate
 }
 
 // kinds has the constructor for each kind of prober.

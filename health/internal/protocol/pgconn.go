@@ -3,6 +3,8 @@ package protocol
 import (
 	"bufio"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -34,25 +36,37 @@ func parsePgconnDefaults() (*pgconn.Config, error) {
 	return pgconn.ParseConfig("host=/ user=unset password=unset application_name=weir")
 }
 
-// logIn lets pgconn authenticate on conn, which is socket or TLS over socket. It returns the reader for the session.
-func (p postgresLogin) logIn(conn net.Conn, socket *lentConn) (*bufio.Reader, error) {
+// logIn lets pgconn authenticate. Afterwards, g.r is the reader for the session.
+func (g *postgresLoginGuard) logIn() error {
 	if errPgconnDefaults != nil {
-		return nil, fmt.Errorf("prepare the login: %w", errPgconnDefaults)
+		return fmt.Errorf("prepare the login: %w", errPgconnDefaults)
 	}
-	config := pgconnDefaults.Copy()
-	config.User, config.Password, config.Database = p.user, p.password, p.database
-	config.DialFunc = func(context.Context, string, string) (net.Conn, error) { return conn, nil }
-	guard := &postgresLoginGuard{login: p, conn: conn, socket: socket, config: config}
-	config.BuildFrontend = func(r io.Reader, _ io.Writer) *pgproto3.Frontend {
-		guard.r = bufio.NewReader(r)
-		return pgproto3.NewFrontend(guard, guard)
+	g.config = pgconnDefaults.Copy()
+	g.config.User, g.config.Password, g.config.Database = g.login.user, g.login.password, g.login.database
+	g.config.DialFunc = func(context.Context, string, string) (net.Conn, error) { return g.conn, nil }
+	g.config.BuildFrontend = func(r io.Reader, _ io.Writer) *pgproto3.Frontend {
+		g.r = bufio.NewReader(r)
+		return pgproto3.NewFrontend(g, g)
 	}
-	_, err := pgconn.ConnectConfig(context.Background(), config) // the socket has the deadline
-	if err != nil {
-		return nil, guard.explain(err)
+	if secure, ok := g.conn.(*tls.Conn); ok && !hasBindingHash(secure.ConnectionState().PeerCertificates[0]) {
+		g.config.ChannelBinding = "disable" // pgconn would claim that the server lacks it, which PostgreSQL rejects
 	}
-	socket.kept = true
-	return guard.r, nil
+	if _, err := pgconn.ConnectConfig(context.Background(), g.config); err != nil { // the socket has the deadline
+		return g.explain(err)
+	}
+	g.socket.kept = true
+	return nil
+}
+
+// hasBindingHash reports whether pgconn can bind a SCRAM login to a certificate (RFC 5929, section 4.1).
+func hasBindingHash(cert *x509.Certificate) bool {
+	switch cert.SignatureAlgorithm {
+	case x509.MD5WithRSA, x509.SHA1WithRSA, x509.SHA256WithRSA, x509.SHA384WithRSA, x509.SHA512WithRSA,
+		x509.SHA256WithRSAPSS, x509.SHA384WithRSAPSS, x509.SHA512WithRSAPSS,
+		x509.ECDSAWithSHA1, x509.ECDSAWithSHA256, x509.ECDSAWithSHA384, x509.ECDSAWithSHA512:
+		return true
+	}
+	return false
 }
 
 // lentConn is the socket that pgconn uses for a login. After a failure, pgconn closes its connection, partly in the

@@ -96,7 +96,7 @@ func (p postgresProber) logIn(ctx context.Context, req Request) error {
 		if p.target.tls == nil {
 			return p.probeConn(conn)
 		}
-		conn, err := startPostgresTLS(conn, p.target.tls, p.target.probeAddr(req.Addr))
+		conn, err := startPostgresTLS(conn, p.target, req.Addr)
 		if err != nil {
 			return err
 		}

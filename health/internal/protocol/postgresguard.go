@@ -35,6 +35,8 @@ type postgresLoginGuard struct {
 	unread   []byte // the rest of the last message
 	lastKind byte
 	messages int
+
+	authenticated bool // the server has accepted the account, but may still refuse the database
 }
 
 // guardError carries the reason why the guard has ended a login through pgconn, which rewords the errors that it knows.
@@ -109,7 +111,9 @@ func (g *postgresLoginGuard) permit(body []byte) error {
 		return errors.New("the server asks for a password, and passwordFile is not set or names an empty file")
 	}
 	switch method {
-	case pgproto3.AuthTypeOk, pgproto3.AuthTypeMD5Password, pgproto3.AuthTypeSASLFinal:
+	case pgproto3.AuthTypeOk:
+		g.authenticated = true
+	case pgproto3.AuthTypeMD5Password, pgproto3.AuthTypeSASLFinal:
 	case pgproto3.AuthTypeCleartextPassword:
 		if g.login.target.tls == nil || g.login.target.tls.InsecureSkipVerify {
 			return errors.New("the server asks for the password itself, which weir tells only over TLS with a " +

@@ -92,7 +92,7 @@ func FuzzPostgresLogin(f *testing.F) {
 	f.Add(postgresMessage('R', "\x00\x00\x00\x0aSCRAM-SHA-256\x00\x00") + postgresMessage('v', "12345678"))
 	f.Fuzz(func(t *testing.T, script string) {
 		socket := &lentConn{Conn: scriptedConn{script: strings.NewReader(script)}}
-		_, err := postgresLogin{user: "weir", password: "secret"}.logIn(socket, socket)
+		err := (&postgresLoginGuard{login: postgresLogin{user: "weir", password: "secret"}, conn: socket, socket: socket}).logIn()
 		if err == nil && !strings.Contains(script, admitted) {
 			t.Fatal("the login has succeeded without AuthenticationOk")
 		}

@@ -31,6 +31,9 @@ type Request struct {
 	Delayed   func() bool   // reports whether a timeout is this process's fault; may be nil
 
 	keep func(net.Conn) // takes over a connection after a timeout; nil = it is closed
+
+	// plaintextUntil is the time until which a PostgreSQL login with optional TLS tries plaintext first; may be nil.
+	plaintextUntil *time.Time
 }
 
 // close closes the connection of a probe that has returned err, or passes it to keep.

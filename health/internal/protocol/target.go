@@ -29,6 +29,9 @@ type target struct {
 	tls   *tls.Config    // nil = plain
 	local netip.AddrPort // source address; zero = chosen by the kernel
 
+	skipName    bool             // see TLS.SkipNameVerify
+	certificate *tls.Certificate // see Login.Certificate
+
 	secret secret // hidden in the errors of conversations
 }
 
@@ -37,9 +40,17 @@ func (t target) same(o target) bool {
 	if t.port != o.port || t.proxy != o.proxy || t.local != o.local || (t.tls == nil) != (o.tls == nil) {
 		return false
 	}
+	if t.skipName != o.skipName || (t.certificate == nil) != (o.certificate == nil) ||
+		(t.certificate != nil && !sameCertificate(*t.certificate, *o.certificate)) {
+		return false
+	}
 	return t.tls == nil || (t.tls.ServerName == o.tls.ServerName && t.tls.InsecureSkipVerify == o.tls.InsecureSkipVerify &&
 		t.tls.RootCAs.Equal(o.tls.RootCAs) &&
-		slices.EqualFunc(t.tls.Certificates, o.tls.Certificates, func(a, b tls.Certificate) bool { return slices.EqualFunc(a.Certificate, b.Certificate, bytes.Equal) }))
+		slices.EqualFunc(t.tls.Certificates, o.tls.Certificates, sameCertificate))
+}
+
+func sameCertificate(a, b tls.Certificate) bool {
+	return slices.EqualFunc(a.Certificate, b.Certificate, bytes.Equal)
 }
 
 func newTarget(p Params) (target, error) {
@@ -48,8 +59,9 @@ func newTarget(p Params) (target, error) {
 	}
 	t := target{port: p.Port, proxy: p.ProxyProtocol, local: netip.AddrPortFrom(p.Source, 0)}
 	t.secret = secretOf(cmp.Or(p.Login.User, defaultUser), p.Login.Password)
+	t.certificate = p.Login.Certificate
 	if p.TLS != nil {
-		t.tls = p.TLS.config()
+		t.tls, t.skipName = p.TLS.config(), p.TLS.SkipNameVerify
 	}
 	return t, nil
 }

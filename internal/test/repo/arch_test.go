@@ -260,7 +260,6 @@ var owners = map[string][]string{
 	"github.com/gaissmai/bart":          {"internal/network/ipset"},
 	"github.com/xdg-go/stringprep":      {"health/internal/protocol"},
 	"github.com/jackc/pgx/v5/...":       {"health/internal/protocol"},
-	"github.com/jackc/pgpassfile":       {"server/internal/plan"},
 	"github.com/oschwald/...":           {"internal/plugin/geoip"},
 	"github.com/miekg/dns":              {"discovery", "health/internal/protocol", "internal/acme/dns", "cmd/weir/internal/demo", "server/internal/simulation"},
 	"github.com/google/nftables/...":    {"internal/network/ecmp", "internal/network/nft", "internal/network/nat", "internal/network/portfilter", "internal/network/vip/internal/linux"},

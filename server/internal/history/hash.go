@@ -39,7 +39,7 @@ func DefaultsSum(cfg *config.Config) uint64 {
 }
 
 // RolloutSum is equal for configurations that have the same effect on a cluster. It is not sent to other nodes.
-func RolloutSum(cfg *config.Config) uint64 { return ClusterSum(cfg) ^ DefaultsSum(cfg) }
+func RolloutSum(cfg *config.Config) uint64 { return sharedSum(cfg) ^ DefaultsSum(cfg) }
 
 // updateHash corrects the last record if an earlier release has stored the same files, and hashed fewer written keys.
 // An upgrade would otherwise add a record, and the next rollback would change nothing.

@@ -80,3 +80,17 @@ bgp: { as: 6451HOST, routerID: 10.0.0.HOST, addresses: [ ADDRESSES ], peers: [ {
 		t.Errorf("cluster is %+v", c)
 	}
 }
+
+// Release 0.6.0 implies no skipNameVerify for the same URL, and its nodes must not differ from upgraded nodes.
+func TestClusterSumOmitsLoginOptions(t *testing.T) {
+	with := func(skip bool) *config.Config {
+		check := &config.HealthCheck{Type: "postgres", TLS: &config.CheckTLS{SkipNameVerify: skip}}
+		cfg := new(config.Config)
+		cfg.TCP.Services = map[string]*config.TCPService{"db": {LoadBalancer: &config.LoadBalancer{HealthCheck: check}}}
+		return cfg
+	}
+	skips, verifies := with(true), with(false)
+	if ClusterSum(skips) != ClusterSum(verifies) || RolloutSum(skips) == RolloutSum(verifies) {
+		t.Error("skipNameVerify must change only the checksum for rollouts")
+	}
+}

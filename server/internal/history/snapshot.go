@@ -5,9 +5,11 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/server/internal/plan"
 )
 
 // Snapshot is a configuration that can be activated without its files, later or on another node. It holds secrets.
@@ -96,8 +98,23 @@ func contentSum(texts []config.Text) string {
 }
 
 // ClusterSum returns the checksum of the settings that should be equal on all nodes. It omits addresses, logs, the
-// cluster, admin and engine sections, the connection to Docker, and the identity and peers of BGP.
+// cluster, admin and engine sections, the connection to Docker, and the identity and peers of BGP. It also omits the
+// keys that plan.WithoutLoginOptions removes.
 func ClusterSum(cfg *config.Config) uint64 {
+	compared := *cfg
+	compared.TCP.Services = maps.Clone(cfg.TCP.Services)
+	for name, s := range cfg.TCP.Services {
+		if s.LoadBalancer != nil {
+			service, balancer := *s, *s.LoadBalancer
+			balancer.HealthCheck = plan.WithoutLoginOptions(balancer.HealthCheck)
+			service.LoadBalancer, compared.TCP.Services[name] = &balancer, &service
+		}
+	}
+	return sharedSum(&compared)
+}
+
+// sharedSum is like ClusterSum, but covers all keys of health checks.
+func sharedSum(cfg *config.Config) uint64 {
 	shared := *cfg
 	shared.Cluster, shared.Admin, shared.Engine = nil, config.Admin{}, config.Engine{}
 	shared.Log, shared.AccessLog, shared.Metrics = config.Log{}, nil, nil

@@ -38,6 +38,11 @@ func (c *compiler) check(at string, h *config.HealthCheck, proxyVersion int) *He
 		h = new(*h)
 		h.PgpassFile, h.PasswordEnv = "", "PGPASSWORD"
 	}
+	if own := h.ClientCertificate; own != nil {
+		p.certificate = []Certificate{c.certificate(at+".clientCertificate", own.CertFile, own.KeyFile)}
+	}
+	p.skipName = h.TLS != nil && h.TLS.SkipNameVerify
+	h = WithoutLoginOptions(h)
 	if h.FallbackDatabase != "" && h.Database == "" { // in the spec of earlier releases, a URL's database is in database
 		h = new(*h)
 		h.Database, h.FallbackDatabase = h.FallbackDatabase, ""
@@ -53,6 +58,21 @@ func (c *compiler) check(at string, h *config.HealthCheck, proxyVersion int) *He
 		}
 	}
 	return c.finishCheck(at, h, p)
+}
+
+// WithoutLoginOptions returns a check without the keys that nodes do not compare, or h if it has none of them. URLs and
+// variables imply these keys, but not in release 0.6.0.
+func WithoutLoginOptions(h *config.HealthCheck) *config.HealthCheck {
+	if h == nil || (h.ClientCertificate == nil && (h.TLS == nil || !h.TLS.SkipNameVerify)) {
+		return h
+	}
+	h = new(*h)
+	h.ClientCertificate = nil
+	if h.TLS != nil {
+		h.TLS = new(*h.TLS)
+		h.TLS.SkipNameVerify = false
+	}
+	return h
 }
 
 // inheritTLS gives the check of a TCP service the TLS settings of its traffic, unless the check has its own settings.
@@ -257,6 +277,9 @@ func (c *HealthCheck) NewProber(e upstream.Endpoint, shared health.RoleCheck) (h
 	if c.pgpass != nil {
 		params.Login.Password = c.pgpass.password(e, params.Port)
 	}
+	for _, cert := range loadAll(c.certificate) {
+		params.Login.Certificate = cert
+	}
 	if host := e.Host; host != "" {
 		if params.Port != 0 {
 			host = net.JoinHostPort(e.ServerName(), strconv.Itoa(int(params.Port)))
@@ -290,6 +313,7 @@ func (c *HealthCheck) NewProber(e upstream.Endpoint, shared health.RoleCheck) (h
 		}
 		server := transport
 		server.ServerName = cmp.Or(t.ServerName, e.ServerName())
+		server.SkipNameVerify = c.skipName
 		if c.Kind == "tcp" && settings == c.trafficTLS {
 			c.tlsStart.applyTo(&server)
 		}

@@ -1,13 +1,11 @@
 package plan
 
 import (
-	"bytes"
 	"cmp"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/jackc/pgpassfile"
 
 	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/upstream"
@@ -15,15 +13,24 @@ import (
 
 // pgpass is PostgreSQL's password file, as a health check uses it.
 type pgpass struct {
-	entries []*pgpassfile.Entry
+	text    string
 	login   health.Login
 	aliases []string // SRV names, which match every server
 }
 
 func newPgpass(text []byte, login health.Login) *pgpass {
-	file, _ := pgpassfile.ParsePassfile(bytes.NewReader(text)) // it stops at a line of more than 64 KiB
-	return &pgpass{entries: file.Entries, login: login}
+	return &pgpass{text: string(text), login: login}
 }
+
+// As in libpq, a backslash escapes any character, spaces count, and the password ends at a colon.
+const pgpassField = `(?:\\[^\r\n]|[^:\\\r\n])*`
+
+var (
+	pgpassLine   = regexp.MustCompile(`(?m)^` + strings.Repeat("("+pgpassField+"):", 4) + "(" + pgpassField + `\\?)`)
+	pgpassEscape = regexp.MustCompile(`\\(.)`)
+)
+
+func unescapePgpass(field string) string { return pgpassEscape.ReplaceAllString(field, "$1") }
 
 // HasServerPasswords reports whether the result of NewProber also depends on the endpoint's address.
 func (c *HealthCheck) HasServerPasswords() bool { return c.pgpass != nil }
@@ -50,12 +57,12 @@ func (p *pgpass) find(e upstream.Endpoint, checkPort uint16, database string) st
 	hosts := append([]string{e.Addr.Addr().String(), e.ServerName(), e.Name}, p.aliases...)
 	port := strconv.Itoa(int(cmp.Or(checkPort, e.Addr.Port())))
 	matches := func(field string, values ...string) bool {
-		return field == "*" || (field != "" && slices.Contains(values, field))
+		return field == "*" || (field != "" && slices.Contains(values, unescapePgpass(field)))
 	}
-	for _, line := range p.entries { // FindPassword takes only one name for a server
-		host := matches(line.Hostname, hosts...) || matches(strings.TrimSuffix(line.Hostname, "."), hosts...)
-		if host && matches(line.Port, port) && matches(line.Database, database) && matches(line.Username, user) {
-			return line.Password
+	for _, f := range pgpassLine.FindAllStringSubmatch(p.text, -1) { // no host name matches a comment
+		host := matches(f[1], hosts...) || matches(strings.TrimSuffix(f[1], "."), hosts...)
+		if host && matches(f[2], port) && matches(f[3], database) && matches(f[4], user) {
+			return unescapePgpass(f[5])
 		}
 	}
 	return ""

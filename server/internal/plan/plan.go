@@ -162,6 +162,9 @@ type HealthCheck struct {
 	tlsStart   tlsStart   // of the traffic that trafficTLS applies to
 	pgpass     *pgpass    // has the password of each server; may be nil
 
+	certificate []Certificate // of healthCheck.clientCertificate; at most one
+	skipName    bool          // healthCheck.tls.skipNameVerify
+
 	variants map[string]*HealthCheck // by the DefaultCheck of a protocol; see Pool.CheckFor
 
 	Conclusive bool // a server that is down gets no detection time

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/weirlb/weir/internal/address"
@@ -56,7 +54,9 @@ type login struct {
 	scheme, user, database string
 	file, variable, pgpass string // with the password
 	tls                    address.TLS
-	ownTLS                 bool // the check uses tls, and traffic does not
+	ownTLS                 bool   // the check uses tls, and traffic does not
+	cert, key              string // files of the client certificate
+	certErr                error  // why the client certificate is not used
 }
 
 // findLogin reads the flags, then the URLs, and then the variables of the database's own client.
@@ -78,11 +78,12 @@ func findLogin(p *Proxy) (login, error) {
 		return l, nil
 	}
 	l.database = cmp.Or(url.Database, os.Getenv("PGDATABASE"))
+	l.cert, l.key, l.certErr = postgresCertificate(url)
 	if l.file != "" || l.variable != "" {
 		return l, nil
 	}
 	named := os.Getenv("PGPASSFILE")
-	path := cmp.Or(named, filepath.Join(os.Getenv("HOME"), ".pgpass"))
+	path := cmp.Or(named, homeFile(".pgpass"))
 	_, err := textfile.Read(path, textfile.MaxSize)
 	if err != nil && named != "" {
 		return l, fmt.Errorf("PGPASSFILE: %w", err)
@@ -93,27 +94,13 @@ func findLogin(p *Proxy) (login, error) {
 	return l, nil
 }
 
-// postgresTLS returns settings that are at least as strict as the URL's sslmode or else PGSSLMODE, or nil.
-func postgresTLS(url address.Login) *address.TLS {
-	mode, roots := cmp.Or(url.SSLMode, os.Getenv("PGSSLMODE")), cmp.Or(url.RootCA, os.Getenv("PGSSLROOTCERT"))
-	switch {
-	case roots == "system":
-		return &address.TLS{}
-	case slices.Contains([]string{"", "disable", "allow", "prefer"}, mode):
-		return nil
-	case roots == "" && mode == "require":
-		return &address.TLS{Insecure: true}
-	case roots == "" && url.SSLMode == "":
-		roots = filepath.Join(os.Getenv("HOME"), ".postgresql/root.crt")
-	}
-	return &address.TLS{RootCA: roots}
-}
-
 // tlsValue returns the TLS settings in YAML.
 func (l login) tlsValue() string {
 	switch {
 	case l.tls.Insecure:
 		return "{insecureSkipVerify: true}"
+	case l.tls.SkipName:
+		return "{rootCAs: [" + scalar(l.tls.RootCA) + "], skipNameVerify: true}"
 	case l.tls.RootCA != "":
 		return "{rootCAs: [" + scalar(l.tls.RootCA) + "]}"
 	}
@@ -128,6 +115,9 @@ func (l login) roleCheck(role string) []string {
 	lines = appendKey(lines, "passwordEnv", l.variable)
 	lines = appendKey(lines, "passwordFile", l.file)
 	lines = appendKey(lines, "pgpassFile", l.pgpass)
+	if l.cert != "" {
+		lines = append(lines, "clientCertificate: {certFile: "+scalar(l.cert)+", keyFile: "+scalar(l.key)+"}")
+	}
 	if l.ownTLS {
 		lines = append(lines, "tls: "+l.tlsValue())
 	}
@@ -144,6 +134,12 @@ func (l login) describe() string {
 	if source := cmp.Or(l.file, l.pgpass, l.variable); source != "" {
 		password = "with the password in " + source
 	}
+	certificate := ""
+	if l.cert != "" {
+		certificate = "They present the certificate in " + l.cert + ".\n"
+	} else if l.certErr != nil {
+		certificate = fmt.Sprintf("They present no certificate: %v.\n", l.certErr)
+	}
 	return fmt.Sprintf("Health checks log in as %q, %s. To change that, use --user, and --password-file or %s.\n",
-		cmp.Or(l.user, db.defaultUser), password, db.passwordVariable)
+		cmp.Or(l.user, db.defaultUser), password, db.passwordVariable) + certificate
 }

@@ -45,7 +45,8 @@ func (p *Proxy) Printed(certificate string) (text string, err error) {
 // makePortable makes all paths absolute, and adds a file for a password from the environment. It returns instructions
 // for the files that the service needs.
 func (p *Proxy) makePortable() (steps []string, err error) {
-	for _, path := range []*string{&p.options.Cluster.KeyFile, &p.login.file, &p.login.pgpass, &p.login.tls.RootCA} {
+	l := &p.login
+	for _, path := range []*string{&p.options.Cluster.KeyFile, &l.file, &l.pgpass, &l.tls.RootCA, &l.cert, &l.key} {
 		if *path == "" {
 			continue
 		}
@@ -57,7 +58,7 @@ func (p *Proxy) makePortable() (steps []string, err error) {
 				"  sudo install -m 640 -g weir "+ShellLine(*path, serviceConfigDir+filepath.Base(*path)))
 		}
 	}
-	if l := &p.login; l.variable != "" {
+	if l.variable != "" {
 		l.file = serviceConfigDir + l.scheme + ".secret"
 		steps = append(steps, "The service has no "+l.variable+", so set it in your shell and create a password file:",
 			fmt.Sprintf(`  test "${%s:?}" && printf %%s "$%[1]s" | sudo install -m 640 -g weir /dev/stdin %s`, l.variable, l.file),

@@ -169,7 +169,7 @@ func TestCredentials(t *testing.T) {
 		{"mysql", "MYSQL_PWD=" + secret, "passwordEnv: MYSQL_PWD", "MYSQL_PWD"},
 		{"redis", "PGUSER=ada REDISCLI_AUTH=" + secret, "primary, passwordEnv: REDISCLI_AUTH", "REDISCLI_AUTH"},
 	} {
-		const unset = "HOME=/nonexistent PGUSER PGDATABASE PGPASSWORD PGPASSFILE PGSSLMODE PGSSLROOTCERT "
+		const unset = "HOME=/nonexistent PGUSER PGDATABASE PGPASSWORD PGPASSFILE PGSSLMODE PGSSLROOTCERT PGSSLCERT "
 		for assignment := range strings.FieldsSeq(unset + tt.environment) {
 			name, value, _ := strings.Cut(assignment, "=")
 			t.Setenv(name, value)
