@@ -137,7 +137,7 @@ func (p *core) descends(s *peer) bool {
 	case s.Parent == 0:
 		return false
 	case s.provesPromotion():
-		return s.Parent == last.History || p.Ended.recent(s.Parent, s.Heard)
+		return s.Parent == last.History || p.Record.Ended.recent(s.Parent, s.Heard)
 	}
 	return s.Parent == last.History && current != nil && (current.Gone || (current.Answered && current.Lineage.History != last.History))
 }

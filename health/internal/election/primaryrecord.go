@@ -35,6 +35,9 @@ type PrimaryRecord struct {
 	Data      DataIdentity  `json:"data,omitzero"`
 	Directory DataDirectory `json:"directory,omitzero"`
 	Groups    GroupNames    `json:"groups,omitzero"`
+
+	// Ended is merged apart from Revision, because release 0.6.0 drops it.
+	Ended endedHistories `json:"ended,omitzero"`
 }
 
 // Lineage identifies the data of a primary, as far as its database does. Fields are 0 if they are unknown.
@@ -76,7 +79,7 @@ func (r PrimaryRecord) Choose(addr netip.AddrPort, now time.Time) PrimaryRecord 
 
 // Equal reports whether two records are the same.
 func (r PrimaryRecord) Equal(o PrimaryRecord) bool {
-	sameServers := r.Server == o.Server && r.Located == o.Located && r.Groups == o.Groups
+	sameServers := r.Server == o.Server && r.Located == o.Located && r.Groups == o.Groups && r.Ended == o.Ended
 	return r.compare(o) == 0 && sameServers && r.Data == o.Data && slices.Equal(r.Fences, o.Fences)
 }
 
@@ -108,13 +111,19 @@ func compareBool(a, b bool) int {
 	return -1
 }
 
+func (r PrimaryRecord) sameElection(o PrimaryRecord) bool {
+	return r.Addr == o.Addr && r.Term == o.Term && r.Since == o.Since
+}
+
 // Merge returns the primary of the later election, the later identity, and the latest fence of each server.
 func (r PrimaryRecord) Merge(o PrimaryRecord) PrimaryRecord {
 	if o.compare(r) > 0 {
 		r, o = o, r
 	}
-	sameElection := r.Addr == o.Addr && r.Term == o.Term && r.Since == o.Since
-	if sameElection && cmp.Or(cmp.Compare(o.Located, r.Located), o.Server.compare(r.Server)) > 0 {
+	if r.sameElection(o) {
+		r.Ended = r.Ended.merge(o.Ended)
+	}
+	if r.sameElection(o) && cmp.Or(cmp.Compare(o.Located, r.Located), o.Server.compare(r.Server)) > 0 {
 		r.Server, r.Located = o.Server, o.Located
 	}
 	r.Data = r.Data.merge(o.Data)

@@ -1,32 +1,44 @@
 package election
 
 import (
-	"maps"
+	"cmp"
+	"slices"
 	"time"
 )
 
-// endedHistories holds when each recent Lineage.History of the Redis master ended. One restart can end two, because a
-// master takes another replication ID when its first replica connects.
-type endedHistories map[uint64]time.Time
+// endedHistories holds the latest former values of the Redis master's Lineage.History, newest first. One restart can end
+// two, because a master takes another replication ID when its first replica connects.
+type endedHistories [4]endedHistory
 
-// after returns the histories after a change of the record, which may come from another node. It may modify h.
-func (h endedHistories) after(old, next PrimaryRecord) endedHistories {
-	switch {
-	case next.unlessFenced(next.Addr) != old.unlessFenced(old.Addr) || next.Term != old.Term:
-		return nil
-	case next.Lineage.History == old.Lineage.History:
-		return h
-	case h == nil:
-		h = make(endedHistories)
+// endedHistory is zero if it is unused.
+type endedHistory struct {
+	History uint32 `json:"history"` // its checksum
+	At      int64  `json:"at"`      // when it ended, in Unix milliseconds
+}
+
+// merge returns the union.
+func (h endedHistories) merge(o endedHistories) (union endedHistories) {
+	all := slices.Concat(h[:], o[:])
+	slices.SortFunc(all, func(a, b endedHistory) int {
+		return cmp.Or(cmp.Compare(b.At, a.At), cmp.Compare(b.History, a.History))
+	})
+	copy(union[:], slices.Compact(all))
+	return union
+}
+
+// endedAfter returns r.Ended after a change from old, which may come from a node whose release records no histories.
+func (r PrimaryRecord) endedAfter(old PrimaryRecord) endedHistories {
+	history := checksum(old.Lineage.History)
+	known := slices.ContainsFunc(r.Ended[:], func(e endedHistory) bool { return e.History == history })
+	if !r.sameElection(old) || history == 0 || r.Lineage.History == old.Lineage.History || known {
+		return r.Ended
 	}
-	now := time.UnixMilli(next.Revision)
-	maps.DeleteFunc(h, func(history uint64, _ time.Time) bool { return !h.recent(history, now) })
-	h[old.Lineage.History] = now
-	return h
+	return r.Ended.merge(endedHistories{{history, r.Revision}})
 }
 
 // recent reports whether a history has just ended. Later, the master's new data may be worth more than its former data.
 func (h endedHistories) recent(history uint64, now time.Time) bool {
-	ended, ok := h[history]
-	return ok && now.Sub(ended) < switchoverWindow
+	return slices.ContainsFunc(h[:], func(e endedHistory) bool {
+		return same(e.History, checksum(history)) && now.Sub(time.UnixMilli(e.At)) < switchoverWindow
+	})
 }

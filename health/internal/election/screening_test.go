@@ -265,6 +265,12 @@ func TestRedisMasterChangesItsHistoryTwice(t *testing.T) {
 			}
 			s.now = s.now.Add(tt.delay)
 			s.servers["b"] = tt.claimant
+			if tt.want == "b" { // without a proof, a new process cannot tell which claim came first
+				sent, err := DecodePrimaryRecord(n.peers.Primary().Encode())
+				check(t, err, "")
+				s.start(sent).expect("b")
+				n.restart().expect("b")
+			}
 			n.expect(tt.want)
 			other.expect(tt.want)
 		})

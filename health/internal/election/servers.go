@@ -44,7 +44,6 @@ type state struct {
 	Run       uint32           // the primary's running instance; 0 = unknown
 	Unchecked []netip.AddrPort // addresses that led to that instance when their checkers stopped
 	Departed  *peer            // the primary, after its checker has stopped; may be nil
-	Ended     endedHistories   // of the primary
 	Confirmed bool             // all other servers have been probed since the primary came back
 	Contested []netip.AddrPort // servers that claim the role while nothing decides between them
 
@@ -243,8 +242,8 @@ func (p *core) setRecord(r PrimaryRecord) {
 	if r.Equal(old) {
 		return
 	}
+	r.Ended = r.endedAfter(old)
 	p.Record = r
-	p.Ended = p.Ended.after(old, r)
 	if r.Lineage.System != old.Lineage.System {
 		p.Written = nil // positions in other data
 	}

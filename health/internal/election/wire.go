@@ -15,6 +15,7 @@ const (
 	failoverFlag     = 1   // in the optional byte after the fences
 	dataFlag         = 2   // in the same byte: wireData follows
 	serversFlag      = 4   // in the same byte: then wireServers follows, and a wireFenced for each fence
+	endedFlag        = 8   // in the same byte: then endedHistories follows
 )
 
 // wirePrimary and wireFence are the fixed parts of the binary form, in big-endian order. Each follows an address and
@@ -86,6 +87,10 @@ func (r PrimaryRecord) appendOptional(b []byte, fences []Fence) []byte {
 		flags |= serversFlag
 		parts = append(parts, servers, fenced)
 	}
+	if r.Ended != (endedHistories{}) {
+		flags |= endedFlag
+		parts = append(parts, r.Ended)
+	}
 	if flags != 0 {
 		b = append(b, flags)
 	}
@@ -136,9 +141,18 @@ func (r *PrimaryRecord) decodeOptional(flags byte, from io.Reader) error {
 		}
 		r.Data, r.Directory = data.Data, data.Directory
 	}
-	if flags&serversFlag == 0 {
+	if flags&serversFlag != 0 {
+		if err := r.decodeServers(from); err != nil {
+			return err
+		}
+	}
+	if flags&endedFlag == 0 {
 		return nil
 	}
+	return binary.Read(from, binary.BigEndian, &r.Ended)
+}
+
+func (r *PrimaryRecord) decodeServers(from io.Reader) error {
 	var servers wireServers
 	if err := binary.Read(from, binary.BigEndian, &servers); err != nil {
 		return err

@@ -2,6 +2,7 @@ package primaries
 
 import (
 	"encoding/json"
+	"errors"
 	"log/slog"
 	"net/netip"
 	"os"
@@ -61,6 +62,16 @@ func TestPrimariesFile(t *testing.T) {
 	err := json.Unmarshal(stored().Next, &second)
 	if err != nil || second.Format != 2 || !control.Equal(second.Services, Entries{plan.TCP.Key("db"): learned}) {
 		t.Errorf("release 0.5.0 reads %+v, %v; want %+v in format 2", second, err, learned)
+	}
+	identified.Record.Ended[0].History = 9
+	restarted := Entries{plan.TCP.Key("db"): identified}
+	if err := f.write(restarted); err != nil || !control.Equal(Read(f.path, f.log), restarted) {
+		t.Errorf("format 4: read %+v, %v", Read(f.path, f.log), err)
+	}
+	var third document
+	err = errors.Join(json.Unmarshal(stored().Next, &second), json.Unmarshal(second.Next, &third))
+	if err != nil || third.Format != 3 || !control.Equal(third.Services, latest) {
+		t.Errorf("release 0.6.0 reads %+v, %v; want %+v in format 3", third, err, latest)
 	}
 	parttest.Write(t, f.path, `{"next": {"format": 3}, `+format1[1:])
 	if got := Read(f.path, f.log); !control.Equal(got, want) {

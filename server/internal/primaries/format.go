@@ -15,6 +15,7 @@ const (
 	baseFormat     = 1
 	identityFormat = 2 // adds failover, data and directory to a record
 	serverFormat   = 3 // adds server, located and groups to a record, and server, left and wasReplica to a fence
+	endedFormat    = 4 // adds ended to a record
 )
 
 // document is the content of the file. The file is separate from the cluster's state file, because a single node needs
@@ -43,7 +44,7 @@ func documentIn(format int, entries Entries) (document, error) {
 			d.Services[service] = e
 		}
 	}
-	if format == serverFormat || len(entries) == 0 || control.Equal(d.Services, entries) {
+	if format == endedFormat || len(entries) == 0 || control.Equal(d.Services, entries) {
 		return d, nil
 	}
 	next, err := documentIn(format+1, entries)
@@ -56,6 +57,9 @@ func documentIn(format int, entries Entries) (document, error) {
 
 // recordIn returns the part of a record that a format can hold.
 func recordIn(format int, r health.PrimaryRecord) health.PrimaryRecord {
+	if format < endedFormat {
+		clear(r.Ended[:])
+	}
 	if format < identityFormat {
 		r.Failover = false
 		r.Data = health.DataIdentity{}
@@ -79,7 +83,7 @@ func recordIn(format int, r health.PrimaryRecord) health.PrimaryRecord {
 
 // latest returns the entries in the latest known format. After an error, it returns the entries in the format before.
 func (d document) latest() (Entries, error) {
-	if d.Next == nil || d.Format == serverFormat {
+	if d.Next == nil || d.Format == endedFormat {
 		return d.Services, nil
 	}
 	var next document
