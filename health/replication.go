@@ -30,6 +30,9 @@ type Replication struct {
 
 	Position   uint64    `json:"position,omitempty"`  // in the log of changes; 0 = unknown
 	StuckSince time.Time `json:"stuckSince,omitzero"` // since when the primary has been ahead of this position
+
+	Transactions uint64 `json:"transactions,omitempty"` // MySQL: how many it has committed; 0 = unknown
+	Source       uint64 `json:"source,omitempty"`       // identifies the server or history that it follows; 0 = unknown
 }
 
 // changedFrom reports whether the replica has become a better or worse choice for reads.
@@ -42,7 +45,7 @@ func (r Replication) after(found election.ReplicaState, now time.Time) Replicati
 	next := Replication{
 		Fault: found.Fault, Position: found.Position, LastRole: cmp.Or(found.Role, r.LastRole), RoleChanged: r.RoleChanged,
 		Connected: found.Link == election.LinkUp, Disconnected: found.Link == election.LinkDown, NeverSynced: found.Unsynced,
-		LagKnown: found.LagKnown,
+		LagKnown: found.LagKnown, Transactions: found.Transactions, Source: found.Source,
 	}
 	if r.LastRole != "" && next.LastRole != r.LastRole {
 		next.RoleChanged = now

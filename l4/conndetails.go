@@ -33,6 +33,8 @@ type details struct {
 
 	dns dnswire.Stream // see recursionFilter
 
+	usage usage // see CloseIdle
+
 	nested []*Service // see nestedServices
 }
 

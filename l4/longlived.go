@@ -22,20 +22,7 @@ type Lasting struct {
 	Rebalance *upstream.Rebalance          // end only connections of Backends that have to move; nil = all
 	Spared    func(*upstream.Backend) bool // exempts a backend's remaining connections; may be nil; called on loops
 
-	// LastResortSince, unless zero, selects only later TCP connections whose service no longer needs a last resort.
-	LastResortSince time.Time
-}
-
-// keeps reports whether LastResortSince exempts a connection.
-func (l *Lasting) keeps(c *downstreamConn) bool {
-	if l.LastResortSince.IsZero() {
-		return false
-	}
-	if c.start.Before(l.LastResortSince) || c.route == nil || c.route.Service == nil {
-		return true
-	}
-	chooser := *c.route.Service.chooser.Load()
-	return chooser == nil || !upstream.HasPreferred(chooser)
+	LastResortSince time.Time // has no effect
 }
 
 // lastingConn is a connection or a flow that EndLasting is to end. The objects may have been reused since.
@@ -60,9 +47,6 @@ func (s *Server) EndLasting(which Lasting) (stop func()) {
 		return visitor{
 			conn: func(c *downstreamConn) {
 				if c.upstreamState == nil || (which.Backends != nil && !which.Backends[c.Backend]) || (which.Entrypoint != nil && c.settings.entrypoint != which.Entrypoint) {
-					return
-				}
-				if which.keeps(c) {
 					return
 				}
 				l := lastingConn{conn: c, start: c.start, placed: upstream.Placed{Backend: c.Backend}, moved: c.moved()}

@@ -110,29 +110,6 @@ func TestEndLastingStops(t *testing.T) {
 	}
 }
 
-func TestConnectionsFromBeforeLastResortStay(t *testing.T) {
-	b := newTestServer(t, 0)
-	v, pool := b.pool(upstream.Options{}, weirtest.Serve(t, weirtest.Echo).Addr)
-	_, addr := b.open(EntrypointOptions{}, mustTable(t, b.catchAll(v)))
-	earlier := dial(t, addr)
-	b.awaitPhase(relaying, 1)
-	now := time.Now()
-	later := dial(t, addr)
-	b.awaitPhase(relaying, 2)
-	which := Lasting{Backends: only(pool.Backends()[0]), Reason: accesslog.Drain, From: now, Until: now, LastResortSince: now}
-	for _, noBetter := range []upstream.Chooser{nil, upstream.NewWeighted(nil)} {
-		v.SetChooser(noBetter)
-		b.EndLasting(which)()
-		send(t, later, "still here")
-		expect(t, later, "still here")
-	}
-	v.SetChooser(pool)
-	b.EndLasting(which)
-	b.awaitPhase(relaying, 1)
-	send(t, earlier, "still here")
-	expect(t, earlier, "still here")
-}
-
 // A connection that finds another backend, because the one that is drained does not answer, goes on there.
 func TestConnectionsThatChangeTheBackendStay(t *testing.T) {
 	t.Parallel()

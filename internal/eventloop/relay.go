@@ -87,6 +87,7 @@ type Relay struct {
 	filtered    bool // the handler is a Filter that is not done
 	firstEnded  Side // side whose EOF came first
 	pendingEnd  End  // result to report once everything is sent
+	responses   responseSizes
 	handler     RelayHandler
 }
 
@@ -222,6 +223,7 @@ func (r *Relay) pump(h *half) bool {
 			h.moved += int64(n)
 			budget -= h.Cost(n)
 			r.active = true
+			r.responses.count(h.side, n)
 		}
 		switch {
 		case err == nil:

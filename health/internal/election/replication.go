@@ -21,6 +21,8 @@ type ReplicaState struct {
 	Position uint64        // 0 = unknown
 	Written  uint64        // position of the primary; 0 = unknown
 	MaxLag   time.Duration // of the check
+
+	Transactions, Source uint64 // see health.Replication
 }
 
 // replicaState implements Election.ReplicaState.
@@ -38,6 +40,10 @@ func (p *core) replicaState(addr netip.AddrPort, now time.Time) ReplicaState {
 		return found
 	}
 	found.Link, found.Position, found.Written = s.Link, s.Position, p.lastWritten()
+	found.Transactions = s.Transactions
+	if len(s.Sources) > 0 {
+		found.Source = s.Sources[0]
+	}
 	if s.reconnects() {
 		found.Link = LinkDown
 	}

@@ -3,10 +3,14 @@
 package e2e_test
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"sync"
@@ -96,6 +100,65 @@ func TestPostgresReadPort(t *testing.T) {
 	awaitAdvice(t, w, "promote a replica")
 	if !reaches(a) {
 		t.Error("reads do not reach the last resort")
+	}
+}
+
+// An idle session leaves a replica that exceeds maxLag, but a dump that pauses there completes.
+func TestPausedDumpStaysOnStaleReplica(t *testing.T) {
+	t.Parallel()
+	primary := weirtest.Postgres(t, weirtest.PostgresOptions{})
+	primary.Query("CREATE ROLE weir LOGIN; CREATE TABLE t AS SELECT repeat('x', 1000) FROM generate_series(1, 20000)")
+	replica := weirtest.Postgres(t, weirtest.PostgresOptions{ReplicaOf: primary})
+	w := weirtest.Weir(t, fmt.Sprintf(`
+listen:
+  db:
+    address: %q
+    readPort: %d
+    servers: [%q, %q]
+    healthCheck: {type: postgres, role: primary, interval: 100ms, timeout: 1m, maxLag: 200ms}
+`, weirtest.FreeAddr(t), weirtest.FreePort(t), primary.Addr, replica.Addr))
+	addr := addressOf(t, w, "db-read")
+	weirtest.Eventually(t, soon, func() bool {
+		out, _ := weirtest.TryRun(t, "psql", "-XAtqc", "SELECT pg_is_in_recovery()", primary.DSN(addr, ""))
+		return strings.TrimSpace(out) == "t"
+	}, "reads reach the replica")
+
+	dump := exec.CommandContext(t.Context(), "pg_dump", primary.DSN(addr, ""))
+	output, err := dump.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := dump.Start(); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := io.CopyN(io.Discard, output, 100_000); err != nil {
+		t.Fatal(err)
+	}
+	idle, err := (&net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 2)}}).Dial("tcp", addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer idle.Close()
+	if _, err := io.WriteString(idle, "\x00\x00\x00\x25\x00\x03\x00\x00user\x00weir\x00database\x00postgres\x00\x00"); err != nil {
+		t.Fatal(err)
+	}
+	_ = idle.SetReadDeadline(time.Now().Add(2 * time.Minute)) // fails only if it is closed
+	if _, err := idle.Read(make([]byte, 1)); err != nil {
+		t.Fatal(err)
+	}
+
+	replica.Query("SELECT pg_wal_replay_pause()")
+	weirtest.Eventually(t, soon, func() bool {
+		return strings.TrimSpace(replica.Query("SELECT pg_get_wal_replay_pause_state()")) == "paused"
+	}, "the replay pauses")
+	primary.Query("INSERT INTO t VALUES ('new')")
+	if _, err := io.Copy(io.Discard, idle); err != nil {
+		t.Fatalf("the idle session was not closed: %v", err)
+	}
+	awaitAdvice(t, w, "still read from it: 1")
+	rest, err := io.ReadAll(output)
+	if err := errors.Join(err, dump.Wait()); err != nil || !bytes.Contains(rest, []byte("dump complete")) {
+		t.Errorf("the dump is incomplete: %v", err)
 	}
 }
 

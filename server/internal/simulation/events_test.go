@@ -34,7 +34,7 @@ var causes = []struct {
 	{"was removed", nil, []string{"removal"}},
 	{"has the weight 0", nil, []string{"weight 0"}},
 	{"no longer lists", nil, []string{"absence from DNS", "new addresses", "moved name", "new database", "missing replica"}},
-	{"as a last resort", nil, []string{"broken replication", "stopped replica", "second primary", "turmoil"}},
+	{"has broken replication", nil, []string{"broken replication", "stopped replica", "second primary", "turmoil"}},
 }
 
 // fits reports whether a text names a cause, and the current episode justifies each cause that it names.

@@ -180,14 +180,13 @@ func (w *world) brokenReplication() {
 	w.expectProblem(s)
 	if w.oneIn(2) {
 		w.note("last resort")
-		began := time.Now()
 		w.permitFault(w.primary, stopped, 8*second)
 		w.permit(forever, sessionEnded, requestFailed).on(s)
 		w.primary.set(stopped)
 		w.run(8 * second)
 		w.primary.set(healthy)
-		w.run(20 * second)
-		w.expectClosed(s, func(c *conn) bool { return c.began.Before(began) })
+		w.run(100 * second)
+		w.expectClosed(s, func(*conn) bool { return false })
 	}
 	s.detached = false
 }

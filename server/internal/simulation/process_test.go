@@ -280,13 +280,26 @@ func (p *process) EndLasting(l l4.Lasting) (stop func()) {
 				p.udp.closeFlows(only)
 			}
 			p.eachConn(only, func(c *conn) {
-				if c.established() && !c.began.Before(l.LastResortSince) {
+				if c.established() {
 					c.evict(l.Reason)
 				}
 			})
 		})
 	}
 	return func() { canceled.Store(true) }
+}
+
+// CloseIdle takes all sessions for idle, and ignores the limits.
+func (p *process) CloseIdle(limits map[*upstream.Backend]int) {
+	backends := make(map[*upstream.Backend]bool)
+	for b := range limits {
+		backends[b] = true
+	}
+	p.eachConn(backends, func(c *conn) {
+		if c.established() {
+			c.evict(accesslog.Drain)
+		}
+	})
 }
 
 func (p *process) eachConn(backends map[*upstream.Backend]bool, f func(*conn)) {

@@ -1,8 +1,10 @@
 package status
 
 import (
+	"fmt"
 	"net/netip"
 
+	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/problem"
 	"github.com/weirlb/weir/server/internal/topology"
@@ -26,12 +28,20 @@ func (s *symptoms) diagnoseReplicas(l *problem.List, found causes) {
 			continue
 		}
 		cause := "replication is broken: " + r.Fault
-		f := l.Add(problem.ReplicationBroken, "server "+upstream.Show(b.addr), cause, affected(b.service))
+		f := b.countStale(l.Add(problem.ReplicationBroken, "server "+upstream.Show(b.addr), cause, affected(b.service)))
 		f.Since = r.Since
 		if b.state == "down" {
 			found[b.service] = f
 		}
 	}
+}
+
+// countStale adds the sessions that still read old data from a server to its problem.
+func (b *serverSymptom) countStale(f *admin.Finding) *admin.Finding {
+	if b.staleSessions > 0 {
+		f.Reason += fmt.Sprintf("; busy sessions of %s that still read from it: %d", b.service.Name, b.staleSessions)
+	}
+	return f
 }
 
 // staysBroken reports whether a replica works, but has not replicated for longer than a switchover explains.

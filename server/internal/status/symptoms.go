@@ -46,6 +46,7 @@ type serverSymptom struct {
 	check health.Status
 
 	drained, removed bool
+	staleSessions    int64 // see topology.BackendView.StaleSessions
 }
 
 // causes holds a problem of each service's sources or servers.
@@ -116,7 +117,7 @@ func (s *symptoms) diagnoseServers(l *problem.List) causes {
 	elsewhere := sync.OnceValue(func() map[netip.AddrPort]bool { return passingHTTPChecks(s.view) })
 	var unchecked []serverSymptom
 	add := func(b serverSymptom, kind problem.Kind, cause string) *admin.Finding {
-		return l.Add(kind, "server "+upstream.Show(b.addr), cause, affected(b.service))
+		return b.countStale(l.Add(kind, "server "+upstream.Show(b.addr), cause, affected(b.service)))
 	}
 	for _, b := range s.servers {
 		switch {

@@ -297,7 +297,10 @@ func (b *reportBuilder) addBackends() {
 		}
 		if (state != "up" && state != "unknown") || check.Warning != "" || check.Replication.Fault != "" || roleUnknown(&check) {
 			found := symptom{v.Service, state, reason, since, stillFailing(&judged)}
-			server := serverSymptom{found, status.Addr, topology.ShowServer(status.Endpoint), check, status.Draining, v.Removed}
+			server := serverSymptom{
+				found, status.Addr, topology.ShowServer(status.Endpoint), check, status.Draining, v.Removed,
+				v.StaleSessions(),
+			}
 			b.symptoms.servers = append(b.symptoms.servers, server)
 		}
 		if at, cause := v.Bypassed(); (state == "up" || state == "failing") && !at.IsZero() {

@@ -65,6 +65,7 @@ func (m *HealthMonitor) updateChecks(p *Pool, want *plan.Pool, now time.Time) {
 		m.inheritGrace(p, b, now)
 		m.startCheck(p, b, c, probers[target])
 	}
+	p.watchReplicas(p.backends, now)
 }
 
 // probeTarget is the part of an endpoint that a prober depends on.

@@ -53,8 +53,9 @@ func (l *closeLog) closing(b *Backend, cause string, within time.Duration) {
 	l.events.Info(e)
 }
 
-// closingStale records that the sessions of a last resort end. Their number is unknown, because older sessions stay.
-func (l *closeLog) closingStale(b *Backend) {
-	const text = "closing the sessions that the server got as a last resort, because a better server is usable"
-	l.events.Info(backendEvent("sessions-closed", b, text))
+// closingIdle records that sessions end once they are idle.
+func (l *closeLog) closingIdle(b *Backend, cause string) {
+	e := backendEvent("sessions-closed", b, "closing the idle sessions of the server, which "+cause)
+	e.Impact = counted(b.live.Active(), "session") + " to end when idle"
+	l.events.Info(e)
 }

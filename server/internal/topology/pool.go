@@ -67,6 +67,7 @@ type Backend struct {
 	grace         grace  // applies while it is in Pool.inGrace
 
 	awaitsDNSProbe atomic.Bool // see probeOverdue
+	stale          atomic.Bool // idle sessions leave it; see reviewStaleReaders
 	failsQueries   bool        // see failingNameServers
 
 	states   stateLog
@@ -105,7 +106,7 @@ func (p *Pool) setOptions(o upstream.Options, now time.Time) {
 		p.markAwaited(b)
 	}
 	rankReplicas(p.backends)
-	p.staleReaders.observe(backends, now)
+	p.watchReplicas(p.backends, now)
 	p.standby.restrict(&o)
 	wasPanic := p.live.Stats().Panic
 	p.failovers.queued = p.live.Stats().Waiting

@@ -98,7 +98,7 @@ func (t *Topology) backendViews(last []BackendView, changed []plan.ServiceKey) [
 		}
 		if p := t.pools[key]; p != nil {
 			for _, b := range p.backends {
-				added = append(added, BackendView{key, b.live, b.checker, false, p.live, &b.states})
+				added = append(added, BackendView{key, b.live, b.checker, false, p.live, &b.states, &b.stale})
 			}
 		}
 	}
@@ -107,7 +107,7 @@ func (t *Topology) backendViews(last []BackendView, changed []plan.ServiceKey) [
 	}
 	for _, item := range t.drains.draining {
 		if b := item.backend; b != nil {
-			added = append(added, BackendView{b.service, b.live, b.checker, true, nil, &b.states})
+			added = append(added, BackendView{b.service, b.live, b.checker, true, nil, &b.states, &b.stale})
 		}
 	}
 	return sorted.Patch(last, removed, added, func(a, b BackendView) int {

@@ -5,118 +5,131 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weirlb/weir/internal/telemetry/accesslog"
-	"github.com/weirlb/weir/l4"
+	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
 )
 
-// A connection pool that got a broken replica as a last resort would read old data indefinitely. Such sessions are
-// ended once a better server is usable. Sessions from before the fault stay, because a backup may stop the replication.
+// A connection pool would read old data from a stale replica indefinitely, so idle sessions leave such a replica while
+// a better server is usable.
 
 const (
 	staleReviewInterval = time.Second
-	// staleDrain is the period over which the sessions are ended.
-	staleDrain = 10 * time.Second
-	// reconnectGrace is how long a replica may take to follow a primary that is back. MySQL retries once a minute.
+	// staleSteps is the number of reviews over which the idle sessions are closed.
+	staleSteps = 10
+	// staleSettle is how long a replica must be stale, with a better server usable. A brief lag closes nothing, and the
+	// checks need time to notice that the better server has failed.
+	staleSettle = 10 * time.Second
+	// reconnectGrace is how long a replica may take to follow a usable primary. MySQL retries once a minute.
 	reconnectGrace = 90 * time.Second
+	// paceGrace is how long an unlisted replica and the listed replicas may take to reach each other's position.
+	paceGrace = 20 * time.Second
 )
 
-// staleReaders tracks the broken replicas of a pool.
+// staleReaders tracks the replicas of a pool that may be stale.
 type staleReaders struct {
-	due      time.Time // of the next review; zero if no replica is broken
-	replicas map[*upstream.Backend]*brokenReplica
+	due      time.Time // of the next review; zero if all replicas are current
+	replicas map[*Backend]*staleReplica
 }
 
-// brokenReplica is a backend that is a last resort.
-type brokenReplica struct {
-	since       time.Time
-	recorded    uint64    // the backend's total of connections at that time, or at the latest event
-	betterSince time.Time // since when a better server has been usable; zero = none is
-	passedOver  time.Time // when the fault first proved to be more than an outage of the primary
+// staleReplica is a replica that is down, broken or unlisted.
+type staleReplica struct {
+	aloneAt  time.Time // when no better server was last usable
+	overdue  bool      // its replication has stayed broken for reconnectGrace
+	since    time.Time // since when it is stale, with a better server usable; zero = it is not
+	step     int       // sessions to close in each review; 0 = they stay
+	recorded uint64    // the backend's total of connections at the latest event
 
-	ending      time.Time // the sessions since this time are being ended
-	connections uint64    // the backend's total when that began
-	until       time.Time // when that is complete
-	stop        func()    // keeps the remaining sessions open; may be nil
+	goal      uint64 // the position that an unlisted replica and the listed replicas must both reach
+	goalSince time.Time
 }
 
-// observe is called whenever the backends have been ranked.
-func (s *staleReaders) observe(backends []*upstream.Backend, now time.Time) {
-	for b, r := range s.replicas {
-		if b.Status().LastResort == 0 || !slices.Contains(backends, b) {
-			r.cancel()
-			delete(s.replicas, b)
-		}
+// replicaEvidence is what decides whether a replica is stale.
+type replicaEvidence struct {
+	check    health.Status
+	maxLag   time.Duration
+	better   bool                 // a better server is usable
+	unlisted bool                 // DNS omits it
+	listed   []health.Replication // of the listed replicas that work; only for an unlisted replica
+}
+
+// judge returns why the idle sessions must leave the replica now, or "". The cause continues "the server, which".
+func (r *staleReplica) judge(e *replicaEvidence, now time.Time) string {
+	if !e.better {
+		r.aloneAt = now
 	}
-	for _, b := range backends {
-		if b.Status().LastResort == 0 || s.replicas[b] != nil {
-			continue
-		}
-		if s.replicas == nil {
-			s.replicas = make(map[*upstream.Backend]*brokenReplica)
-		}
-		s.replicas[b] = &brokenReplica{since: now, recorded: b.Stats().Connections}
-		s.due = now
+	cause := r.staleness(e, now)
+	if cause == "" || !e.better {
+		r.since = time.Time{}
+		return ""
 	}
-	if len(s.replicas) == 0 {
-		*s = staleReaders{}
+	if r.since = cmp.Or(r.since, now); now.Sub(r.since) < staleSettle {
+		return ""
+	}
+	return cause
+}
+
+func (r *staleReplica) staleness(e *replicaEvidence, now time.Time) string {
+	own := e.check.Replication
+	var broken time.Duration // an outage of the primary does not count
+	if own.Fault != "" {
+		broken = now.Sub(control.Later(own.Since, r.aloneAt))
+	}
+	r.overdue = own.Fault != "" && (r.overdue || broken >= reconnectGrace-staleSettle)
+	excluded := e.check.Outcome.Readable // it fails its check, but serves its sessions
+	switch {
+	case e.unlisted && (excluded || r.diverges(own, e.listed, now)):
+		return omitted + ", and which may lack the data of the listed servers"
+	case excluded && e.maxLag > 0 && max(e.check.Lag, broken) > e.maxLag:
+		return "is more than maxLag behind"
+	case r.overdue:
+		return "has broken replication"
+	}
+	return ""
+}
+
+// diverges reports whether a replica receives other changes than the listed replicas, as a clone does after a move.
+func (r *staleReplica) diverges(own health.Replication, listed []health.Replication, now time.Time) bool {
+	var theirs uint64
+	sameSource, otherSource := false, false
+	for _, l := range listed {
+		theirs = max(theirs, cmp.Or(l.Position, l.Transactions))
+		sameSource = sameSource || l.Source == own.Source
+		otherSource = otherSource || (l.Source != 0 && own.Source != 0)
+	}
+	ours := cmp.Or(own.Position, own.Transactions)
+	if ours == 0 || theirs == 0 {
+		r.goal = 0
+		return otherSource && !sameSource
+	}
+	if min(ours, theirs) >= r.goal {
+		r.goal, r.goalSince = max(ours, theirs), now
+	}
+	return now.Sub(r.goalSince) > paceGrace
+}
+
+// wantsReplica reports whether a check, which may be nil, has role: replica.
+func wantsReplica(c *plan.HealthCheck) bool { return c != nil && c.Params.Role.Want == health.Replica }
+
+// mayBeStale reports whether a backend of a pool of replicas needs reviews.
+func (b *Backend) mayBeStale() bool {
+	status, check := b.live.Status(), b.lastStatus()
+	lags := check.Outcome.Readable && !check.Standby
+	return status.Unlisted || check.Replication.Fault != "" ||
+		(status.Health == upstream.Down && !check.Standby && (lags || b.live.Active() > 0))
+}
+
+// watchReplicas starts the reviews if one of some backends needs them.
+func (p *Pool) watchReplicas(backends []*Backend, now time.Time) {
+	needsReview := func(b *Backend) bool { return wantsReplica(b.check) && b.mayBeStale() }
+	if p.staleReaders.due.IsZero() && slices.ContainsFunc(backends, needsReview) {
+		p.staleReaders.due = now
+		p.schedule()
 	}
 }
 
-// review ends the sessions that should move. better says whether a better server is usable.
-func (s *staleReaders) review(better bool, end func(l4.Lasting) func(), now time.Time) {
-	s.due = now.Add(staleReviewInterval)
-	for b, r := range s.replicas {
-		cutoff := r.advance(better, now)
-		stats := b.Stats()
-		if cutoff.Equal(r.ending) && stats.Connections == r.connections {
-			continue
-		}
-		if cutoff.IsZero() || stats.Active == 0 {
-			r.cancel()
-			continue
-		}
-		if now.Before(r.until) {
-			continue
-		}
-		r.cancel()
-		r.ending = cutoff
-		r.connections = stats.Connections
-		r.until = now.Add(staleDrain + staleReviewInterval)
-		r.stop = end(l4.Lasting{
-			Backends: map[*upstream.Backend]bool{b: true}, LastResortSince: cutoff,
-			Reason: accesslog.Drain, From: now.Add(activityWindow), Until: now.Add(staleDrain),
-		})
-	}
-}
-
-// advance returns the time after which a session must have begun to be ended, or zero if all sessions stay.
-func (r *brokenReplica) advance(better bool, now time.Time) time.Time {
-	if !better {
-		r.betterSince = time.Time{}
-		return time.Time{}
-	}
-	r.betterSince = cmp.Or(r.betterSince, now)
-	switch lasted := now.Sub(r.betterSince); {
-	case lasted >= reconnectGrace:
-		r.passedOver = r.since
-	case lasted >= sameEvent:
-		r.passedOver = cmp.Or(r.passedOver, now)
-	}
-	return r.passedOver
-}
-
-func (r *brokenReplica) cancel() {
-	if r.stop != nil {
-		r.stop()
-	}
-	r.stop = nil
-	r.ending = time.Time{}
-	r.until = time.Time{}
-}
-
-// reviewStaleReaders reviews all pools with broken replicas together, because that takes a scan of all services.
+// reviewStaleReaders reviews all pools together, because that takes a scan of all services and all connections.
 func reviewStaleReaders(t *Topology, now time.Time) {
 	var pools []*Pool
 	for p := range t.timedPools {
@@ -138,18 +151,72 @@ func reviewStaleReaders(t *Topology, now time.Time) {
 			}
 		}
 	}
+	limits := make(map[*upstream.Backend]int)
 	for _, p := range pools {
-		p.staleReaders.review(better[p.live], t.closer.relay.EndLasting, now)
-		p.staleReaders.record(p.backends, &t.closer.log)
+		p.trackReplicas(t.drains.Unlisted(p.service), now)
+		for b, r := range p.staleReaders.replicas {
+			cause := r.judge(p.replicaEvidence(b, better[p.live]), now)
+			if limit := r.leave(b, cause, &t.closer.log); limit > 0 {
+				limits[b.live] = limit
+			}
+		}
+	}
+	if len(limits) > 0 {
+		t.closer.relay.CloseIdle(limits)
 	}
 }
 
-// record adds an event for each replica whose sessions are being ended, unless it has had no new ones.
-func (s *staleReaders) record(backends []*Backend, log *closeLog) {
-	for _, b := range backends {
-		if r := s.replicas[b.live]; r != nil && r.stop != nil && r.connections != r.recorded {
-			r.recorded = r.connections
-			log.closingStale(b)
+// trackReplicas updates the set of replicas to review. With onUnhealthy: keep, it is empty.
+func (p *Pool) trackReplicas(unlisted []*Backend, now time.Time) {
+	before := p.staleReaders.replicas
+	p.staleReaders = staleReaders{replicas: make(map[*Backend]*staleReplica)}
+	for _, b := range slices.Concat(p.backends, unlisted) {
+		if p.Options().CloseOnDown && wantsReplica(b.check) && b.mayBeStale() {
+			p.staleReaders.replicas[b] = cmp.Or(before[b], new(staleReplica))
+			p.staleReaders.due = now.Add(staleReviewInterval)
+			delete(before, b)
 		}
 	}
+	for b := range before {
+		b.stale.Store(false)
+	}
+}
+
+func (p *Pool) replicaEvidence(b *Backend, better bool) *replicaEvidence {
+	e := &replicaEvidence{
+		check: b.lastStatus(), maxLag: b.check.Params.Role.MaxLag, better: better, unlisted: b.live.Status().Unlisted,
+	}
+	if !e.unlisted {
+		return e
+	}
+	for _, other := range p.backends {
+		if r := other.lastStatus().Replication; other.live.Health() == upstream.Up && r.Fault == "" {
+			e.listed = append(e.listed, r)
+		}
+	}
+	return e
+}
+
+// leave returns how many idle sessions of a replica to close now. cause is the result of judge.
+func (r *staleReplica) leave(b *Backend, cause string, log *closeLog) int {
+	b.stale.Store(cause != "")
+	stats := b.live.Stats()
+	if cause == "" || stats.Active <= 0 {
+		r.step = 0
+		return 0
+	}
+	if r.step == 0 || r.recorded != stats.Connections {
+		r.recorded = stats.Connections
+		log.closingIdle(b, cause)
+	}
+	r.step = max(r.step, int(stats.Active+staleSteps-1)/staleSteps)
+	return r.step
+}
+
+// StaleSessions returns how many sessions remain on a replica that idle sessions leave.
+func (b BackendView) StaleSessions() int64 {
+	if b.stale == nil || !b.stale.Load() {
+		return 0
+	}
+	return b.Backend.Active()
 }

@@ -1,49 +1,58 @@
 package topology
 
 import (
-	"net/netip"
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/l4"
-	"github.com/weirlb/weir/upstream"
+	"github.com/weirlb/weir/health"
 )
 
-func TestOnlyLastResortSessionsEnd(t *testing.T) {
-	broke := time.Now()
-	now := broke
-	b := upstream.NewBackend("db", upstream.Endpoint{Addr: netip.MustParseAddrPort("192.0.2.1:1"), Weight: 1})
-	backends := []*upstream.Backend{b}
-	b.SetLastResort(brokenLast)
-	pool := upstream.NewPool("db", nil)
-	pool.Update(upstream.Options{}, backends, now)
-	if err := pool.AcquireBackend(b, now); err != nil || upstream.HasPreferred(pool) {
-		t.Fatalf("the backend is not used as a last resort: %v", err)
+func TestIdleSessionsLeaveStaleReplicas(t *testing.T) {
+	const never = 400
+	start := time.Now()
+	breaks := func(e *replicaEvidence) { e.check.Replication = health.Replication{Fault: "stopped", Since: start} }
+	lags := func(e *replicaEvidence) {
+		e.maxLag, e.check.Lag, e.check.Outcome.Readable = 5*time.Second, 6*time.Second, true
 	}
-	var s staleReaders
-	var got, none time.Time
-	end := func(which l4.Lasting) func() {
-		got = which.LastResortSince
-		return func() { got = none }
+	omit := func(e *replicaEvidence, own, listed health.Replication) {
+		e.unlisted, e.check.Replication, e.listed = true, own, []health.Replication{listed}
 	}
-	expect := func(step string, seconds int, better bool, want time.Time) {
-		t.Helper()
-		for range seconds {
-			s.observe(backends, now)
-			s.review(better, end, now)
-			now = now.Add(time.Second)
+	at := func(position int) health.Replication { return health.Replication{Position: uint64(100 + position)} }
+	for name, tt := range map[string]struct {
+		evidence func(e *replicaEvidence, second int)
+		want     int // the second in which the sessions begin to leave
+	}{
+		"broken":                  {func(e *replicaEvidence, _ int) { breaks(e) }, 90},
+		"broken, nothing better":  {func(e *replicaEvidence, _ int) { breaks(e); e.better = false }, never},
+		"outage of the primary":   {func(e *replicaEvidence, s int) { breaks(e); e.better = s > 200 }, 290},
+		"broken before an outage": {func(e *replicaEvidence, s int) { breaks(e); e.better = s < 85 || s >= 200 }, 210},
+		"lag":                     {func(e *replicaEvidence, _ int) { lags(e) }, 10},
+		"lag, nothing better":     {func(e *replicaEvidence, _ int) { lags(e); e.better = false }, never},
+		"brief lags":              {func(e *replicaEvidence, s int) { lags(e); e.check.Outcome.Readable = s%10 > 0 }, never},
+		"lag without maxLag":      {func(e *replicaEvidence, _ int) { e.check.Lag = time.Hour }, never},
+		"promoted":                {func(e *replicaEvidence, _ int) { lags(e); e.check.Lag = 0 }, never},
+		"stopped, with maxLag":    {func(e *replicaEvidence, _ int) { lags(e); breaks(e); e.check.Lag = 0 }, 16},
+
+		"unlisted, idle":         {func(e *replicaEvidence, _ int) { omit(e, at(0), at(0)) }, never},
+		"unlisted, keeps pace":   {func(e *replicaEvidence, s int) { omit(e, at(s), at(s+5)) }, never},
+		"unlisted, left behind":  {func(e *replicaEvidence, s int) { omit(e, at(0), at(s+1)) }, 31},
+		"unlisted, other log":    {func(e *replicaEvidence, s int) { omit(e, at(s+1000), at(s)) }, 31},
+		"unlisted, no positions": {func(e *replicaEvidence, _ int) { omit(e, health.Replication{}, at(0)) }, never},
+		"unlisted, other source": {func(e *replicaEvidence, _ int) {
+			omit(e, health.Replication{Source: 1}, health.Replication{Source: 2})
+		}, 10},
+	} {
+		var r staleReplica
+		got := 0
+		for ; got < never; got++ {
+			e := &replicaEvidence{better: true}
+			tt.evidence(e, got)
+			if r.judge(e, start.Add(time.Duration(got)*time.Second)) != "" {
+				break
+			}
 		}
-		if !got.Equal(want) {
-			t.Fatalf("%s: the sessions since %v end, want %v", step, got, want)
+		if got != tt.want {
+			t.Errorf("%s: the sessions leave after %d s, want %d", name, got, tt.want)
 		}
 	}
-	expect("the outage is not detected yet", 3, true, none)
-	expect("outage", 200, false, none)
-	passedOver := now.Add(sameEvent)
-	expect("the replica may still reconnect", 70, true, passedOver)
-	expect("second outage", 2, false, none)
-	expect("the primary is back", 1, true, passedOver)
-	expect("the replica does not reconnect", 90, true, broke)
-	b.SetLastResort(replicating)
-	expect("repaired", 1, true, none)
 }

@@ -27,6 +27,7 @@ func (d *Drainer) drainOmitted(p *Pool, s *source, b *Backend, now time.Time) *d
 	}
 	b.live.SetUnlisted(true)
 	b.live.SetDraining(true, now)
+	p.watchReplicas([]*Backend{b}, now)
 	if b.checker != nil { // the cluster no longer decides about it
 		b.checker.SetSchedule(health.ProbeSchedule{})
 	}
@@ -35,7 +36,12 @@ func (d *Drainer) drainOmitted(p *Pool, s *source, b *Backend, now time.Time) *d
 
 // allowsUnlisted reports whether the unlisted servers of a pool, which may be nil, keep their sessions.
 func (d *Drainer) allowsUnlisted(p *Pool) bool {
-	if p == nil || d.plan().CloseRemoved || p.Options().CloseOnDown || d.hasRoles(p.service) {
+	switch {
+	case p == nil || d.plan().CloseRemoved:
+		return false
+	case d.hasReplicas(p.service): // see reviewStaleReaders
+		return !d.phase().Replaced()
+	case p.Options().CloseOnDown || d.hasRoles(p.service):
 		return false
 	}
 	// A database fails over by changing its name. A replaced process does not learn of later servers.
@@ -47,9 +53,16 @@ func (d *Drainer) allowsAddress(p *Pool, b *Backend) bool {
 	return !d.plan().CloseRemoved && p.leadsToPrimary(b)
 }
 
-// inKernel reports whether the kernel forwards the datagrams of a pool. It would not notice a dead server.
+// hasReplicas reports whether a service may use any of its replicas.
+func (d *Drainer) hasReplicas(service plan.ServiceKey) bool {
+	pool := d.plan().Pool(service)
+	return pool != nil && pool.Standby == nil && wantsReplica(pool.Check)
+}
+
+// inKernel reports whether the kernel forwards the datagrams of a pool, or the sessions of its replicas. It would not
+// notice a dead server, or an idle session.
 func (d *Drainer) inKernel(p *Pool) bool {
-	if p.service.Protocol != plan.UDP {
+	if p.service.Protocol != plan.UDP && !d.hasReplicas(p.service) {
 		return false
 	}
 	for _, e := range d.plan().Entrypoints {

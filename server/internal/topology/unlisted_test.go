@@ -86,6 +86,24 @@ resolvers: { default: { nameservers: [ "127.0.0.1:1" ] } }
 	}
 }
 
+func TestOnlyReplicasAmongRolesStayUnlisted(t *testing.T) {
+	for settings, want := range map[string]bool{
+		"healthCheck: { type: redis, role: replica }":                      true,
+		"healthCheck: { type: redis, role: replica }, activeStandby: true": false,
+		"healthCheck: { type: redis, role: primary }":                      false,
+	} {
+		topo, closeAll := openTopology(t)
+		t.Cleanup(closeAll)
+		text := `tcp: { services: { a: { loadBalancer: { servers: [ { address: "127.0.0.1:1" } ], ` + settings + ` } } } }`
+		if _, err := topo.Apply(mustCompile(t, text), time.Now()); err != nil {
+			t.Fatal(err)
+		}
+		if got := topo.drains.allowsUnlisted(topo.pools[plan.TCP.Key("a")]); got != want {
+			t.Errorf("%s: got %t, want %t", settings, got, want)
+		}
+	}
+}
+
 func TestSuccessorInheritsUnlistedServer(t *testing.T) {
 	now, key := time.Now(), plan.TCP.Key("a")
 	open := func() *Topology {

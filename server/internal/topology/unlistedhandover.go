@@ -15,7 +15,7 @@ func exportUnlisted(d *Drainer) (all []sourceState) {
 		if b == nil || !b.live.Status().Unlisted {
 			continue
 		}
-		if p := d.pools[b.service]; p != nil && !p.Protocol().Database {
+		if p := d.pools[b.service]; p != nil && (!p.Protocol().Database || d.hasReplicas(b.service)) {
 			endpoints := []upstream.Endpoint{b.live.Endpoint()}
 			all = append(all, sourceState{Pool: b.service, Source: item.source, Endpoints: endpoints})
 		}

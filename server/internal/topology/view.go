@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirlb/weir/admin"
@@ -74,6 +75,7 @@ type BackendView struct {
 
 	pool   *upstream.Pool // nil if Removed
 	states *stateLog
+	stale  *atomic.Bool
 }
 
 // History returns the past of the backend.
