@@ -58,6 +58,11 @@ type Ordered struct {
 	Missing  []string `json:"missing"`          // members that have not confirmed the command yet
 	Failed   []string `json:"failed,omitempty"` // names of nodes that stopped responding; they will get it when they recover
 	Backends int      `json:"backends"`         // number of affected backends of this node
+
+	// Switchover means that the drained server was active, so another server takes over.
+	Switchover bool `json:"switchover,omitempty"`
+	// SwitchoverWaitSeconds is how long its sessions may continue before that.
+	SwitchoverWaitSeconds float64 `json:"switchoverWaitSeconds,omitempty"`
 }
 
 // StandingOrder is an active override.

@@ -1847,6 +1847,8 @@ components:
         missing: {type: array, items: {type: string}, description: "names of members that have not confirmed it yet; they will get it"}
         failed: {type: array, items: {type: string}, description: "names of nodes that stopped responding; they will get it when they are back"}
         backends: {type: integer, description: "number of affected backends of this node"}
+        switchover: {type: boolean, description: "the drained server was active, so another server takes over"}
+        switchoverWaitSeconds: {type: number, description: "how long its sessions may continue before that"}
     StandingOrder:
       description: "An active override."
       type: object

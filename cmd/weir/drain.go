@@ -25,6 +25,10 @@ reconnect at once. Requests in flight may finish. With --wait, the command retur
 connections are left on any node and you can stop the server. It fails if it cannot ask a node.
 For a node, --wait returns when that node has no connections.
 
+With activeStandby or Galera, a drain of the active server is a switchover, if another server is
+usable: weir closes the open connections at once. With --over, they first get up to 0.7 of holdFor
+to end, while new clients wait.
+
 ` + overrideHelp,
 		Example: `  weir drain orders 10.0.0.1:5432
   weir drain orders

@@ -188,7 +188,14 @@ func printOverrideResult(cmd *cobra.Command, r *admin.Ordered, done string) erro
 	if len(r.Failed) > 0 {
 		text += "not responding: " + strings.Join(r.Failed, ", ") + ". A node ignores the override until it rejoins\n"
 	}
-	if r.Backends == 0 {
+	switch {
+	case r.SwitchoverWaitSeconds > 0:
+		text += fmt.Sprintf("this is a switchover: new clients wait until the open sessions have ended, for up to %gs. "+
+			"weir then closes the rest, and another server becomes active\n", r.SwitchoverWaitSeconds)
+	case r.Switchover:
+		text += "this is a switchover: weir closes the open sessions now, and another server becomes active. " +
+			"With --over and holdFor, they get time to end\n"
+	case r.Backends == 0:
 		text += "no server on this node currently matches\n"
 	}
 	return printResult(cmd, r, "%s", text)

@@ -245,3 +245,44 @@ func TestRefusalsDoNotOutweighCheck(t *testing.T) {
 		}
 	}
 }
+
+func TestTimedDrainOfActiveServerLetsSessionsFinish(t *testing.T) {
+	t.Parallel()
+	active := weirtest.Serve(t, weirtest.Echo).Addr
+	standby := weirtest.Serve(t, func(c net.Conn) {
+		_, _ = io.WriteString(c, "standby") // the client notices a failure
+		_, _ = io.Copy(io.Discard, c)
+	}).Addr
+	w := weirtest.Weir(t, fmt.Sprintf(`listen: { db: { address: "127.0.0.1:0", activeStandby: true, holdFor: 10m,
+  servers: [ { address: %q }, { address: %q, priority: 1 } ] } }`, active, standby))
+	connect := func() net.Conn {
+		conn, err := net.Dial("tcp", addressOf(t, w, "db"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { conn.Close() })
+		_ = conn.SetDeadline(time.Now().Add(time.Minute)) // fails only if it is closed
+		return conn
+	}
+	ask := func(conn net.Conn, want string) {
+		t.Helper()
+		got := make([]byte, len(want))
+		_, writeErr := io.WriteString(conn, "r")
+		if _, err := io.ReadFull(conn, got); errors.Join(writeErr, err) != nil || string(got) != want {
+			t.Fatalf("got %q, %v; want %q", got, errors.Join(writeErr, err), want)
+		}
+	}
+	session := connect()
+	ask(session, "r")
+	awaitHealth(t, w, standby, "up")
+	if got := weir(t, "drain", "db", active, "--over", "1h", "--admin", w.Admin); !strings.Contains(got.stdout, "for up to 420s") {
+		t.Errorf("got %+v, want the announcement of a switchover", got)
+	}
+	waiting := connect()
+	ask(session, "r")
+	session.Close()
+	ask(waiting, "standby")
+	if got := weir(t, "drain", "db", standby, "--admin", w.Admin); strings.Contains(got.stdout, "switchover") {
+		t.Errorf("got %+v, although no other server is usable", got)
+	}
+}

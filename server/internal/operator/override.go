@@ -31,6 +31,8 @@ func (op *Operator) Override(ctx context.Context, req admin.Order) (admin.Ordere
 	}
 	var t target
 	var self *node.Member
+	var switchover bool
+	var wait time.Duration
 	err = op.do(ctx, func() (err error) {
 		if op.node.IsSuspended() {
 			return control.ErrSuspended
@@ -43,6 +45,9 @@ func (op *Operator) Override(ctx context.Context, req admin.Order) (admin.Ordere
 			return err
 		}
 		o.Target = t.Target
+		if p := op.topology.Pool(t.key); p != nil && o.Aspect == cluster.Drain && o.On && p.DrainSwitchesOver(t.Backend) {
+			switchover, wait = true, p.SwitchoverWait(time.Duration(o.Within)*time.Second)
+		}
 		if o.Share > 0 {
 			o.Value = op.topology.WeightForShare(t.key, o)
 		}
@@ -67,6 +72,7 @@ func (op *Operator) Override(ctx context.Context, req admin.Order) (admin.Ordere
 	}
 	op.loop.Settle(ctx)
 	result, err := awaitAcks(ctx, self, t.backends, func() (cluster.Acks, error) { return self.Acks(o) })
+	result.Switchover, result.SwitchoverWaitSeconds = switchover, wait.Seconds()
 	if err != nil || self == nil {
 		return result, err
 	}

@@ -40,6 +40,8 @@ type server struct {
 	since    time.Time // last change of its health
 	unproven bool      // it is down, but the fault may be brief
 
+	finishBy time.Time // it is drained, and its sessions may continue until then
+
 	uncounted   bool   // it may have sessions that no live node counts
 	sessions    uint64 // open connections
 	connections uint64 // total
@@ -49,6 +51,11 @@ func (s server) usable() bool { return s.state >= pending }
 
 // needed reports whether an active server must stay: it is usable, or its sessions may outlast a brief fault.
 func (s server) needed() bool { return s.usable() || (s.unproven && (s.sessions > 0 || s.uncounted)) }
+
+// finishes reports whether a drained server has sessions that may still continue.
+func (s server) finishes(now time.Time) bool {
+	return now.Before(s.finishBy) && (s.sessions > 0 || s.uncounted)
+}
 
 // election holds what the choice of the next active server depends on.
 type election struct {
@@ -84,7 +91,12 @@ func (e *election) candidates(now time.Time) []server {
 //
 // A node that can use the active server must be able to use its successor, and it outweighs the failed checks of this
 // node. It does not outweigh an ejection, which only a node with clients can observe.
-func (e *election) decide(candidates []server, peers []report) decision {
+// A drained server stays until its sessions on all nodes have ended, or until their time is over.
+func (e *election) decide(candidates []server, peers []report, now time.Time) decision {
+	inUse := func(r report) bool { return r.canUse(e.active.addr) }
+	if e.active.finishes(now) || (now.Before(e.active.finishBy) && slices.ContainsFunc(peers, inUse)) {
+		return decision{}
+	}
 	for _, r := range peers {
 		if !r.canUse(e.active.addr) {
 			continue
@@ -133,8 +145,8 @@ func (e *election) unconfirmed(next server) (probe []netip.AddrPort) {
 }
 
 // usable returns the servers for this node's report: the active server first, then by priority.
-func (e *election) usable() (ids []serverID) {
-	if e.active.needed() {
+func (e *election) usable(now time.Time) (ids []serverID) {
+	if e.active.needed() || e.active.finishes(now) {
 		ids = append(ids, idOf(e.active.addr))
 	}
 	byPriority := func(a, b server) int { return cmp.Compare(a.priority, b.priority) }

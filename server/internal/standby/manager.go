@@ -86,7 +86,7 @@ func (m *Manager) step(p *pool, now time.Time) {
 	m.topology.Primaries().Inherit(p.Service())
 	if m.loop.Phase().Role != control.Active {
 		p.service.closeStrays(now)
-		p.service.publish()
+		p.service.publish(now)
 	} else if p.service.step(now) {
 		interval = busyInterval
 	}

@@ -55,7 +55,10 @@ func (p *pool) servers() []server {
 				b.ProbeNow()
 			}
 		}
-		s.uncounted = s.unproven && hasUncountedSessions(p.manager.topology.Plan(), p.Service())
+		if s.state == drained && s.addr == p.service.Chosen.Addr && status.Health != upstream.Down {
+			s.finishBy = p.SwitchoverDeadline(p.manager.topology.Overrides(), s.addr, time.Now())
+		}
+		s.uncounted = (s.unproven || !s.finishBy.IsZero()) && hasUncountedSessions(p.manager.topology.Plan(), p.Service())
 		if b.Checker() == nil {
 			s.failures = status.Ejections
 		} else {

@@ -51,7 +51,7 @@ func (s *service) step(now time.Time) (waiting bool) {
 	}
 	s.countClients(now)
 	if s.contests(s.env.recorded(), now) {
-		s.publish()
+		s.publish(now)
 		return true
 	}
 	s.contestedSince = time.Time{}
@@ -62,7 +62,7 @@ func (s *service) step(now time.Time) (waiting bool) {
 	}
 	s.closeStrays(now)
 	s.countClients(now)
-	s.publish()
+	s.publish(now)
 	switch {
 	case s.Open || !s.Chosen.Addr.IsValid():
 	case s.confirmed(s.env.peers()):
@@ -89,9 +89,9 @@ func (s *service) countClients(now time.Time) {
 	s.clients.update(find(s.env.servers(), s.Closed.Addr), len(s.env.peers()), now)
 }
 
-func (s *service) publish() {
+func (s *service) publish(now time.Time) {
 	s.env.publish(report{
-		server: idOf(s.Closed.Addr), term: s.Closed.Term, usable: s.election().usable(), clients: s.clients.value,
+		server: idOf(s.Closed.Addr), term: s.Closed.Term, usable: s.election().usable(now), clients: s.clients.value,
 	})
 }
 
@@ -117,7 +117,7 @@ func (s *service) elect(now time.Time) bool {
 	var d decision
 	candidates := e.candidates(now)
 	if len(candidates) > 0 {
-		d = e.decide(candidates, s.env.peers())
+		d = e.decide(candidates, s.env.peers(), now)
 	}
 	for _, addr := range d.probe {
 		s.env.probe(addr)

@@ -25,6 +25,7 @@ type simulation struct {
 	nodes    []*simNode
 	dead     [simServers]bool
 	drained  [simServers]bool
+	finishBy time.Time // of the drains
 	choices  int
 	split    bool // two servers may have sessions
 }
@@ -94,7 +95,7 @@ func (n *simNode) servers() []server {
 	all := slices.Clone(n.known[:])
 	for i := range all {
 		if n.drained[i] {
-			all[i].state = drained
+			all[i].state, all[i].finishBy = drained, n.finishBy
 		}
 		if n.sessions[simAddr(i)] {
 			all[i].sessions = 1
@@ -235,6 +236,27 @@ func TestActiveServerStays(t *testing.T) {
 		if s.choices != choices {
 			t.Fatalf("seed %d: got %d further choices, want none", seed, s.choices-choices)
 		}
+	}
+}
+
+func TestDrainWaitsForTheSessionsOfAllNodes(t *testing.T) {
+	for seed := range random.Seeds(t, 20) {
+		s := newSimulation(t, seed, 2, 0)
+		for _, n := range s.nodes {
+			n.idle = true
+		}
+		clear(s.nodes[0].sessions)
+		s.drained[0], s.finishBy = true, s.now.Add(time.Minute)
+		s.run(30 * time.Second)
+		if !s.nodes[1].sessions[simAddr(0)] {
+			t.Fatalf("seed %d: the session was closed before its time was over", seed)
+		}
+		if seed%2 == 0 {
+			clear(s.nodes[1].sessions)
+		} else {
+			s.run(30 * time.Second)
+		}
+		s.expect(1)
 	}
 }
 

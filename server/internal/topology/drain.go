@@ -318,6 +318,13 @@ func (d *Drainer) startTimedDrains(pool plan.ServiceKey, now time.Time) {
 		if !until.After(now) {
 			continue
 		}
+		if p, addr := d.pools[pool], b.live.Addr(); p.DrainSwitchesOver(addr) {
+			// The switchover closes the sessions. This matters only if the other servers fail before it.
+			from := control.Later(now, p.SwitchoverDeadline(d.overrides(), addr, now))
+			filter := connFilter{protocol: pool.Protocol, backends: map[*upstream.Backend]bool{b.live: true}}
+			e.cancel = append(e.cancel, d.closer.endBackendConns(filter, from, until))
+			continue
+		}
 		d.closer.log.closing(b, "was drained", until.Sub(now))
 		if byDeadline[until] == nil {
 			byDeadline[until] = make(map[*upstream.Backend]bool)
