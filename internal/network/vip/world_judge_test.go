@@ -58,6 +58,7 @@ func (v violation) is(symptoms ...symptom) bool { return slices.Contains(symptom
 
 // verdict collects the violations of a run.
 type verdict struct {
+	seed       uint64      // of the scenario; only simulate sets it
 	episode    []*incident // the current one
 	firstOwner *machine    // of the first address, at the start of the episode
 	ended      bool
@@ -90,13 +91,17 @@ func (w *world) report(v violation) {
 	if v.client != nil {
 		text += ", session of " + v.client.home.name
 	}
-	if i := slices.IndexFunc(knownFaults, func(k knownFault) bool { return k.explains(w, v) }); i >= 0 {
-		w.known[knownFaults[i].name] = true
+	k := w.resembled(v)
+	if k != nil && k.lists(w.seed) {
+		w.known[k.name] = true
 		if v.is(sessionReset) {
 			v.client.explained = true
 		}
-		text = fmt.Sprintf("KNOWN FAULT %s (%s)", text, knownFaults[i].name)
+		text = fmt.Sprintf("KNOWN FAULT %s (%s)", text, k.name)
 	} else {
+		if k != nil {
+			text += " (resembles: " + k.name + ")"
+		}
 		w.failure = cmp.Or(w.failure, text)
 		text = "VIOLATION " + text
 	}

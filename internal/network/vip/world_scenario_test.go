@@ -207,6 +207,7 @@ func (w *world) noteOn(ip netip.Addr, who, what string) {
 func simulate(seed, variant uint64, until string) *world {
 	d := dice{rand.New(rand.NewPCG(seed, 0))}
 	w := newWorld(seed^variant<<48, drawSetup(d))
+	w.seed = seed
 	w.runNodes(d, func() {
 		for n := 0; n < 3 && !w.known[until]; n++ {
 			w.runEpisode(w.withUpgrade(w.drawEpisode(d), variant == upgradeVariant))

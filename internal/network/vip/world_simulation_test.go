@@ -57,15 +57,23 @@ func TestRareSeeds(t *testing.T) {
 }
 
 func judgeSeeds(t *testing.T, seeds iter.Seq[uint64], variant uint64) {
+	var total int
+	var failed, excused []uint64
 	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			w := runSeed(t, seed, variant, "")
 			t.Log("timeline:\n" + strings.Join(w.timeline, "\n"))
+			total++
 			if w.failure != "" {
+				failed = append(failed, seed)
 				t.Errorf("%s; repeat this with WEIR_SEEDS=%d", w.failure, seed)
+			} else if len(w.known) > 0 {
+				excused = append(excused, seed)
 			}
 		})
 	}
+	t.Logf("of %d seeds, %d show only their known fault %v, and %d others fail %v",
+		total, len(excused), excused, len(failed), failed)
 }
 
 func TestTimelinesRepeat(t *testing.T) {
