@@ -14,6 +14,9 @@ const inheritFor = time.Minute
 // inherit replaces the state, before any server has joined.
 func (p *core) inherit(s state, now time.Time) {
 	p.state = s
+	for _, addr := range p.addrs() { // none has a checker yet
+		p.rememberAddress(addr)
+	}
 	p.Servers, p.inherited, p.inheritedAt = nil, s.Servers, now
 }
 

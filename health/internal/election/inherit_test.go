@@ -86,3 +86,18 @@ func TestUpgradeDropsRemovedServers(t *testing.T) {
 	s.servers["b"].Role = failure.Primary
 	n.upgrade().expect("b")
 }
+
+func TestUpgradeKnowsAddressesOfThePrimaryBeforeTheirProbes(t *testing.T) {
+	s := newTestService(t, &Standing{Role: failure.Primary, Run: 1}, &Standing{Role: failure.Primary, Run: 1}, readOnly())
+	n := s.start(PrimaryRecord{})
+	n.expect("ab")
+	clear(s.servers)
+	n = n.upgrade().upgrade()
+	n.peers.Join(serverAddr("b"), &Follower{func() {}}) // the next upgrade comes before its first probe
+	next := n.upgrade().peers
+	for name, want := range map[string]bool{"a": true, "b": true, "c": false} {
+		if got := next.IsPrimary(serverAddr(name)); got != want {
+			t.Errorf("%s leads to the primary: %t, want %t", name, got, want)
+		}
+	}
+}

@@ -69,8 +69,12 @@ func (p *core) isPrimary(addr netip.AddrPort) bool {
 
 // rememberAddress keeps isPrimary true for an address whose checker stops.
 func (p *core) rememberAddress(addr netip.AddrPort) {
+	run := p.Servers[addr].Occupant.Run
+	if run == 0 { // no response has changed what is known
+		return
+	}
 	p.Unchecked = slices.DeleteFunc(p.Unchecked, func(o netip.AddrPort) bool { return o == addr })
-	if same(p.Servers[addr].Occupant.Run, p.Run) {
+	if run == p.Run {
 		p.Unchecked = append(p.Unchecked[max(len(p.Unchecked)+1-maxUnchecked, 0):], addr)
 	}
 }

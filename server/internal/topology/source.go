@@ -22,7 +22,7 @@ type source struct {
 	inherited bool                    // result comes from a replaced source, the predecessor or dnsResults
 	adopted   map[netip.AddrPort]bool // servers of the replaced configuration that this source has never listed
 	restored  bool                    // an inherited result comes from dnsResults
-	heldUntil time.Time               // until when the predecessor's result outlasts empty results
+	heldUntil time.Time               // until when the predecessor's result outlasts empty results and awaits sessions
 	exact     bool                    // servers that a result omits have stopped, so none is kept
 	status    discovery.Status        // from the last update
 	ttl       recentTTL

@@ -31,7 +31,8 @@ func (d *Drainer) drainOmitted(p *Pool, s *source, b *Backend, now time.Time) *d
 	if b.checker != nil { // the cluster no longer decides about it
 		b.checker.SetSchedule(health.ProbeSchedule{})
 	}
-	return d.add(&draining{backend: b, kept: true, source: s.plan.Name(), loss: omitted}, d.gracePeriod(), now)
+	item := &draining{backend: b, kept: true, source: s.plan.Name(), loss: omitted, inherited: now.Before(s.heldUntil)}
+	return d.add(item, d.gracePeriod(), now)
 }
 
 // allowsUnlisted reports whether the unlisted servers of a pool, which may be nil, keep their sessions.

@@ -15,7 +15,8 @@ func exportUnlisted(d *Drainer) (all []sourceState) {
 		if b == nil || !b.live.Status().Unlisted {
 			continue
 		}
-		if p := d.pools[b.service]; p != nil && (!p.Protocol().Database || d.hasReplicas(b.service)) {
+		p := d.pools[b.service]
+		if p != nil && (!p.Protocol().Database || d.hasReplicas(b.service) || p.leadsToPrimary(b)) {
 			endpoints := []upstream.Endpoint{b.live.Endpoint()}
 			all = append(all, sourceState{Pool: b.service, Source: item.source, Endpoints: endpoints})
 		}
