@@ -56,3 +56,15 @@ func TestReportsOfAnotherCause(t *testing.T) {
 		old = s
 	}
 }
+
+func TestResumedCheckerReportsOnlyTheFailureOfAStandby(t *testing.T) {
+	for _, standby := range []bool{true, false} {
+		c, reported := NewChecker(backend(), Options{Prober: script("-")}, nil), false
+		c.OnCause(func(_, _ Status) { reported = true })
+		old := &Status{Health: upstream.Down, Standby: standby}
+		c.noteCause(&Status{Health: upstream.Down, At: time.Now(), Err: errors.New("refused")}, old)
+		if reported != standby {
+			t.Errorf("standby: %t: reported: %t", standby, reported)
+		}
+	}
+}
