@@ -15,9 +15,10 @@ import (
 // a better server is usable.
 
 const (
-	staleReviewInterval = time.Second
+	// staleReviewInterval is no round number, or each review could coincide with the query of a client that polls.
+	staleReviewInterval = 830 * time.Millisecond
 	// staleSteps is the number of reviews over which the idle sessions are closed.
-	staleSteps = 10
+	staleSteps = 12
 	// staleSettle is how long a replica must be stale, with a better server usable. A brief lag closes nothing, and the
 	// checks need time to notice that the better server has failed.
 	staleSettle = 10 * time.Second
