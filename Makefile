@@ -122,7 +122,7 @@ test: ## run the unit, property, in-process and loopback tests; needs only Go
 
 # go test repeats a package's tests if their code, or a file or variable that they read, has changed. WEIRTEST_BUILT
 # therefore carries the identity of the binary. SOURCE_TESTS read files through other programs, so they always run.
-SOURCE_TESTS := ./internal/test/repo ./internal/released
+SOURCE_TESTS := ./internal/test/repo
 check: lint ## run lint, and the tests of make test that a change can have affected since they last passed here
 	@./scripts/build.sh bin/test/weir -ldflags=-w
 	export WEIRTEST_BUILT=test:$$(go tool buildid bin/test/weir) && \

@@ -9,6 +9,7 @@
 //   - [github.com/weirlb/weir/sni] reads the server name from a TLS ClientHello.
 //   - [github.com/weirlb/weir/discovery] follows the servers of a service in DNS, a file or a URL.
 //
-// The other packages outside internal are parts of the server. Their released names stay compatible, but they are not
-// designed for separate use. docs/development/architecture.md describes them.
+// What the manual and the package examples of a release show keeps working. Any other name may change without an alias
+// or a deprecation. The other packages outside internal are parts of the server, and are not designed for separate use.
+// docs/development/architecture.md describes them.
 package weir

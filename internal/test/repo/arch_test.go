@@ -140,8 +140,6 @@ var mayImport = map[string][]string{
 	"internal/test/vm":                    {},
 	"internal/localsocket":                {},
 	"internal/telemetry/journal":          {},
-	"internal/released":                   {},
-	"internal/released/generate":          {"internal/released"},
 }
 
 // serverParts lists the packages in server/internal, each with what it may import from outside server. A part may also

@@ -5,7 +5,6 @@ package repo_test
 import (
 	"bytes"
 	"fmt"
-	"go/format"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -20,65 +19,6 @@ import (
 
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
-
-const middlewarePage = "docs/development/writing-middleware.md"
-
-// writeMiddleware writes the Go files of the page as a separate module, as a user would. It returns the directory and the
-// configuration of the page.
-func writeMiddleware(t *testing.T) (dir, config string) {
-	t.Helper()
-	text, err := os.ReadFile(middlewarePage)
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir = t.TempDir()
-	files := 0
-	for _, b := range blocks(middlewarePage, string(text)) {
-		name, isGo := strings.CutPrefix(b.info, "go ")
-		switch {
-		case b.info == "yaml weir tenants":
-			config = b.text
-		case isGo:
-			files++
-			if strings.Contains(b.text, "github.com/weirlb/weir/internal/") {
-				t.Errorf("%s imports an internal package of weir", name)
-			}
-			if good, err := format.Source([]byte(b.text)); err != nil || string(good) != b.text {
-				t.Errorf("%s:%d: gofmt would write %s otherwise: %v\n%s", middlewarePage, b.line, name, err, good)
-			}
-			put(t, filepath.Join(dir, name), b.text)
-		}
-	}
-	if files != 3 || config == "" {
-		t.Fatalf("%s has %d Go files and a configuration of %d bytes", middlewarePage, files, len(config))
-	}
-	root, err := os.Getwd()
-	if err != nil {
-		t.Fatal(err)
-	}
-	// A workspace downloads nothing, and reuses weir's compiled packages. A replace directive would compile them again.
-	goIn(t, dir, "mod", "init", "example.com/tenants")
-	goIn(t, dir, "work", "init", ".", root)
-	return dir, config
-}
-
-func put(t *testing.T, file, text string) {
-	t.Helper()
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// goIn runs the go command in a directory.
-func goIn(t *testing.T, dir string, args ...string) {
-	t.Helper()
-	cmd := exec.Command("go", args...)
-	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), "GOFLAGS="+os.Getenv("GOFLAGS")+" -trimpath", "CGO_ENABLED=0") // reuses make's build cache
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("go %s: %v\n%s", strings.Join(args, " "), err, out)
-	}
-}
 
 // TestManualMiddleware follows the page on writing middlewares: it takes the files, runs the tests, builds the program,
 // validates the configuration, and sends requests over HTTP/1.1 and HTTP/2.
