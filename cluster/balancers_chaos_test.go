@@ -259,7 +259,7 @@ func (s *balancerCluster) checkFailuresDetected() {
 			v := b.views[HealthKey(k.id, b.spec)]
 			if b.falsify == nil && now.Sub(b.honestSince) > long && now.Sub(b.began) > long && v.decision.State != Down {
 				s.violated("%s %s since %s, and is %s at %s: %s (%+v)", k.name, k.condition, now.Sub(k.since), v.decision.State, name,
-					v.decision.Reason(now), v.lastLocal.Evidence)
+					v.decision.Reason(now), v.lastLocal.Observations)
 			}
 		}
 	}

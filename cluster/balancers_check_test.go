@@ -152,7 +152,7 @@ func (s *balancerCluster) checkStates() error {
 				continue
 			}
 			return fmt.Errorf("at %s %s is %s, and it %s: %s (%+v; assigned %t; reported %s)", name, v.name, state, v.condition,
-				v.decision.Reason(now), v.lastLocal.Evidence, v.assignment.On, v.reported)
+				v.decision.Reason(now), v.lastLocal.Observations, v.assignment.On, v.reported)
 		}
 	}
 	return nil

@@ -542,7 +542,7 @@ func (b *balancer) connectionDone(v *balancerView, ok bool) {
 func (b *balancer) localView(v *balancerView) LocalView {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	s := LocalView{Late: v.late, Drained: b.drained[v.addr()], Evidence: Observations{
+	s := LocalView{Late: v.late, Drained: b.drained[v.addr()], Observations: Observations{
 		Probe: v.state, Since: v.since, Probed: v.probed, ProbeFailed: v.streak > 0 && !v.ok, Streak: v.streak,
 		Failures: v.failures, Failed: v.failed, Served: v.served,
 	}}
@@ -558,10 +558,10 @@ func (b *balancer) localView(v *balancerView) LocalView {
 
 // Functions for balancer.falsify.
 func reportDown(s *LocalView) {
-	s.Evidence = Observations{Probe: Down, Since: s.Since, Probed: time.Now(), ProbeFailed: true, Streak: 9}
+	s.Observations = Observations{Probe: Down, Since: s.Since, Probed: time.Now(), ProbeFailed: true, Streak: 9}
 }
 func reportUp(s *LocalView) {
-	s.Evidence = Observations{Probe: Up, Since: s.Since, Probed: time.Now(), Streak: 9}
+	s.Observations = Observations{Probe: Up, Since: s.Since, Probed: time.Now(), Streak: 9}
 }
 func reportOpposite(s *LocalView) {
 	if s.Probe == Down {

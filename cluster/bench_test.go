@@ -5,7 +5,7 @@ import (
 )
 
 func BenchmarkDecide(b *testing.B) {
-	c := DecisionInput{Last: wasUp, Own: ownSuccess(), Votes: down3, Members: live(five...), Probers: assignedProbers, Pool: largePool}
+	c := DecisionInput{Last: wasUp, Own: ownSuccess(), Votes: down3, Members: live(five...), Probers: assignedProbers}
 	b.ReportAllocs()
 	for b.Loop() {
 		Decide(c, Options{}, start)

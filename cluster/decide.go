@@ -22,14 +22,6 @@ type Options struct {
 	Timeout  time.Duration // of a probe; extends the time for which an observation counts; default 0
 	Failures int           // failed connections in a row that prove that a backend is down; default 3
 	Looks    int           // failed extra probes in a row that prove it on a node that is not assigned to probe; default 3
-
-	// PanicThreshold has no effect: how much of a pool is left does not change the health of a backend.
-	//
-	// Deprecated: the pool has its own.
-	PanicThreshold int
-
-	// Deprecated: a backend that works is not kept down, so these have no effect.
-	Hold, MaxHold, Calm time.Duration
 }
 
 func (o Options) withDefaults() Options {
@@ -46,12 +38,6 @@ func positive[T int | time.Duration](v, otherwise T) T {
 	return otherwise
 }
 
-// Pool counts the backends of the pool that a backend belongs to. It has no influence on decisions.
-type Pool struct {
-	Usable int // backends that are not down, ejected or drained
-	Total  int
-}
-
 // DecisionInput is everything that Decide considers about one backend.
 type DecisionInput struct {
 	Last    Decision // the previous decision; zero at first
@@ -61,8 +47,7 @@ type DecisionInput struct {
 	Votes   []Vote    // of the other members; see Store.Votes
 	Members Members
 	Probers []string // members assigned to probe the backend; see Probers
-	Pool    Pool
-	Drained bool // by an operator; see OperatorOrders.Order
+	Drained bool     // by an operator; see OperatorOrders.Order
 }
 
 // Decision is the health that a node decided for a backend, the reason, and what the next decision needs.
@@ -75,15 +60,6 @@ type Decision struct {
 	Looked  time.Time // when reports of others last caused an extra probe
 
 	Up, Down int // how many of the other assigned probers report it up and down, without those that have gone silent
-
-	// Deprecated: a backend that works is not kept down, so Falls is 0.
-	Falls int
-	// Deprecated: it is zero, like Falls.
-	Until time.Time
-
-	// Deprecated: reports of others alone take nothing out of service, so Remote is false and Quorum 0.
-	Remote bool
-	Quorum int
 }
 
 // Serves reports whether the backend may get new connections.

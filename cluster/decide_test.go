@@ -60,7 +60,6 @@ func outdated(e Observations) Observations {
 var (
 	assignedProbers = []string{"B", "C", "D"}
 	five            = []string{"A", "B", "C", "D", "E"}
-	largePool       = Pool{Usable: 10, Total: 10}
 	wasUp           = Decision{State: Up, Since: after(-time.Hour)}
 	down1           = []Vote{vote("B", Down)}
 	down3           = []Vote{vote("B", Down), vote("C", Down), vote("D", Down)}
@@ -112,13 +111,6 @@ func TestFailureAnalysis(t *testing.T) {
 		{"backend fails", "the last success is not old yet", DecisionInput{
 			Last: wasUp, Own: Observations{Probed: after(-4 * time.Second)}, Worked: after(-4 * time.Second), Votes: down3},
 			Up, OwnSuccess, false},
-
-		{"last usable backend", "fails here and elsewhere: down, too", DecisionInput{
-			Last: wasUp, Own: ownFailure(), Votes: down1, Pool: Pool{Usable: 1, Total: 5}}, Down, Corroborated, false},
-		{"last usable backend", "fails here", DecisionInput{
-			Last: wasUp, Own: ownProof(), Votes: up2, Pool: Pool{Usable: 1, Total: 5}}, Down, OwnFailure, false},
-		{"last usable backend", "all others report it down, works here", DecisionInput{
-			Last: wasUp, Own: ownSuccess(), Votes: down3, Pool: Pool{Usable: 1, Total: 5}}, Up, OwnSuccess, false},
 
 		{"backend recovers", "another node reports it: extra probe", DecisionInput{
 			Last: wasDown, Own: ownFailure(), Votes: []Vote{receivedNow(vote("B", Up))}}, Down, Undecided, true},
@@ -202,9 +194,6 @@ func TestFailureAnalysis(t *testing.T) {
 			}
 			if tt.c.Probers == nil {
 				tt.c.Probers = assignedProbers
-			}
-			if tt.c.Pool == (Pool{}) {
-				tt.c.Pool = largePool
 			}
 			v := Decide(tt.c, Options{}, start)
 			if v.State != tt.want || v.Cause != tt.cause || v.Verify != tt.verify || v.Drained != tt.c.Drained {
@@ -320,7 +309,6 @@ func drawInput(t *rapid.T) DecisionInput {
 	c.Probers = Probers(BackendID(rapid.Uint64().Draw(t, "id")), c.Members.Names(), 3)
 	c.Last = Decision{State: State(rapid.IntRange(0, 2).Draw(t, "last")), Since: after(-time.Minute)}
 	c.Worked, c.Burst = drawTime(t, "worked"), rapid.Bool().Draw(t, "burst")
-	c.Pool = Pool{Usable: rapid.IntRange(0, 10).Draw(t, "usable"), Total: 10}
 	return c
 }
 
@@ -344,12 +332,6 @@ func TestDecideInvariants(t *testing.T) {
 		{"a backend that works here is up", func(t *rapid.T, c DecisionInput, v Decision) {
 			if c.Own.lastSucceeded(o, start) && !c.Own.provesDown(o, start) && v.State != Up {
 				t.Fatalf("%s: %s", v.State, v.Reason(start))
-			}
-		}},
-		{"the number of usable backends has no influence", func(t *rapid.T, c DecisionInput, v Decision) {
-			c.Pool = Pool{Usable: 1 + (c.Pool.Usable+4)%10, Total: 10}
-			if other := Decide(c, Options{}, start); other.State != v.State {
-				t.Fatalf("%s, and %s with %d left", v.State, other.State, c.Pool.Usable)
 			}
 		}},
 		{"own proof wins at once", func(t *rapid.T, c DecisionInput, v Decision) {

@@ -16,10 +16,10 @@ const (
 
 // LocalView is what this node itself knows of a backend at one moment.
 type LocalView struct {
-	Evidence               // the deprecated name of Observations, since field names are part of the API
-	Late     time.Duration // delay of the last probe behind its schedule
-	Drained  bool          // by an operator
-	Out      bool          // gets no connections for a reason other than health: ejected, or weight 0
+	Observations
+	Late    time.Duration // delay of the last probe behind its schedule
+	Drained bool          // by an operator
+	Out     bool          // gets no connections for a reason other than health: ejected, or weight 0
 }
 
 // ProbedBackend is a backend whose health is evaluated.
@@ -76,9 +76,6 @@ type EvaluationResult struct {
 	Rulings    []DecisionChange // for every evaluated backend
 	Statements []ReportChange
 	Doubt      SelfDoubt // why this node's own reports should not count
-
-	// Deprecated: reports are never ignored for being wrong, so it is nil.
-	Distrust map[string]bool
 }
 
 // HealthEvaluator decides the health of backends on this node. It combines the observations of this node, the reports
@@ -338,7 +335,7 @@ func (e *HealthEvaluator) evaluateBackend(s *backendState, t *Store, m Members, 
 		return v.State == Down && m[v.Observer].confirmed(v.Boot, now) && !s.worked.After(v.At)
 	})
 	c := DecisionInput{
-		Last: s.decision, Own: s.view.Evidence, Worked: s.worked, Burst: e.massFailure, Votes: votes, Members: m, Probers: s.probers,
+		Last: s.decision, Own: s.view.Observations, Worked: s.worked, Burst: e.massFailure, Votes: votes, Members: m, Probers: s.probers,
 		Drained: s.view.Drained,
 	}
 	state := s.decision.State

@@ -21,9 +21,6 @@ type Member struct {
 	Heard     time.Time // when that heartbeat came; zero: never
 	Confirmed time.Time // when a heartbeat last matched this node's store; zero: never since the member started
 	Doubt     SelfDoubt // why the member's own reports should not count
-
-	// Deprecated: reports are never ignored for being wrong, so it is false.
-	Distrust bool
 }
 
 // confirmed reports whether records of a boot count: it is the current one, and a heartbeat has confirmed them within

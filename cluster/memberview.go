@@ -27,9 +27,6 @@ type MemberView struct {
 	NoUDP     bool          // it is alive, but responds to probes only over TCP
 	Legacy    bool          // it last ran a release before 0.5.0
 
-	// Deprecated: reports are never ignored for being wrong, so it is false.
-	Distrust bool
-
 	Unsaved  bool // it cannot write its state file, so it loses orders and keys when it restarts
 	Unusable bool // its state file was unusable when it started
 

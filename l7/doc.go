@@ -7,6 +7,4 @@
 //	http1       HTTP/1.1 messages
 //	http2       HTTP/2 connections
 //	grpcweb     messages of gRPC-Web
-//
-// The package itself has names for programs that were written for former releases.
 package l7

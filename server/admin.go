@@ -95,7 +95,7 @@ func (s *Server) configView() (admin.ConfigView, error) {
 	return nil, errors.New("no configuration is active yet")
 }
 
-// State implements admin.Weir. It waits briefly until the changes that it shows are in effect.
+// State implements admin.StateSource. It waits briefly until the changes that it shows are in effect.
 func (s *Server) State() *admin.State { return s.StateOf(admin.AllParts) }
 
 // StateOf implements admin.Partial.

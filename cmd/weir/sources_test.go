@@ -15,7 +15,7 @@ import (
 	"github.com/weirlb/weir/admin"
 )
 
-// fixedState is an admin.Weir whose state does not change.
+// fixedState is an admin.StateSource whose state does not change.
 type fixedState struct{ state admin.State }
 
 func (s fixedState) State() *admin.State { return &s.state }

@@ -191,7 +191,7 @@ func (a *attempt) connect() {
 	a.x.phase, a.reused = connecting, false
 	o := a.Pool.Options()
 	if a.Backend == a.session || len(a.Pool.Backends()) == 1 {
-		o.Connect.Timeout = max(o.Connect.TimeoutWithoutAlternative(), a.lb.PinnedTimeout)
+		o.Connect.Timeout = o.Connect.TimeoutWithoutAlternative()
 	}
 	var err error
 	a.conn, err = a.x.worker.Dial(a, a.Backend, a.lb.Transport, o, a.x.request.needsDedicatedConn(a.lb.Transport))

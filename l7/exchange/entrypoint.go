@@ -52,11 +52,6 @@ type EntrypointOptions struct {
 	Series        *SeriesOptions // nil if requests are not counted by status, method and protocol
 }
 
-// DefaultAnswerTimeout was the default of AnswerTimeout.
-//
-// Deprecated: by default, only IdleTimeout limits the wait for a response.
-const DefaultAnswerTimeout = 2 * time.Minute
-
 // HostTLS is how TLS is terminated for some server names.
 type HostTLS struct {
 	Name   string      // of the TLS options
@@ -65,9 +60,9 @@ type HostTLS struct {
 
 // EntrypointSettings is all that decides about a request.
 type EntrypointSettings struct {
-	FrontOptions // EntrypointOptions, by the name that programs use
-	Table        *Table
-	Security     *sni.Table[*HostTLS] // by server name or address; the default is for clients without SNI; nil = no TLS
+	EntrypointOptions
+	Table    *Table
+	Security *sni.Table[*HostTLS] // by server name or address; the default is for clients without SNI; nil = no TLS
 
 	// Elsewhere reports whether TLS connections to a host go to something else than HTTP routers; nil = none do. It is
 	// called from any goroutine.
@@ -105,7 +100,7 @@ func (s *Server) NewEntrypoint(name string, set EntrypointSettings) *Entrypoint 
 
 // Set replaces the settings, for open connections too.
 func (f *Entrypoint) Set(set EntrypointSettings) {
-	v := &settings{EntrypointSettings: set, conns: connSettings(&set.FrontOptions)}
+	v := &settings{EntrypointSettings: set, conns: connSettings(&set.EntrypointOptions)}
 	if len(set.Trusted) > 0 {
 		v.trusted = ipset.New(set.Trusted)
 	}

@@ -128,7 +128,7 @@ func NewTestServer(t testing.TB, o Setup) *TestServer {
 	if o.Rule == "" {
 		o.Rule = "PathPrefix(`/`)"
 	}
-	b.Set = EntrypointSettings{FrontOptions: o.Front}
+	b.Set = EntrypointSettings{EntrypointOptions: o.Front}
 	b.Route("main", o.Rule, o.Middlewares, o.Security)
 	b.Front = b.Server.NewEntrypoint("web", b.Set)
 	socket, err := eventloop.OpenListenSocket(netip.MustParseAddrPort("127.0.0.1:0"), false)

@@ -24,10 +24,6 @@ type LoadBalancer struct {
 	HashBy func(*Exchange) []byte
 	// IdleTimeout replaces the entrypoint's IdleTimeout, unless it is zero.
 	IdleTimeout time.Duration
-	// PinnedTimeout replaces a shorter connect timeout for a client's sticky backend, and for the only backend.
-	//
-	// Deprecated: use upstream.ConnectOptions.AwaitSilent.
-	PinnedTimeout time.Duration
 
 	reply *Reply // set if there is no pool, see NewReply
 }

@@ -94,7 +94,7 @@ func newTestServer(t testing.TB, o setup) *testServer {
 			*d = l7test.Never
 		}
 	}
-	b.settings = exchange.EntrypointSettings{FrontOptions: o.Front}
+	b.settings = exchange.EntrypointSettings{EntrypointOptions: o.Front}
 	if o.Security != nil {
 		hosts := sni.NewBuilder[*exchange.HostTLS]()
 		if err := hosts.Add(sni.Default, "", o.Security); err != nil {

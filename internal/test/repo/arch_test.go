@@ -36,7 +36,7 @@ var mayImport = map[string][]string{
 	"l4":                                  {"internal/attempt", "internal/eventloop", "internal/network/offload", "internal/network/sweep", "internal/telemetry/accesslog", "internal/telemetry/connlist", "internal/limit", "internal/quic", "internal/rule", "l4/flow", "l4/peek", "upstream", "sni"},
 	"l4/flow":                             {"upstream"},
 	"l4/peek":                             {"sni"},
-	"l7":                                  {"internal/telemetry/accesslog", "l7/exchange", "l7/middleware", "l7/route"},
+	"l7":                                  {},
 	"l7/exchange":                         {"internal/telemetry/accesslog", "internal/telemetry/connlist", "internal/attempt", "internal/eventloop", "internal/eventloop/freelist", "internal/limit", "internal/telemetry/span", "internal/telemetry/trace", "l7/head", "l7/http1", "l7/http2", "l7/internal/downstreamconn", "l7/internal/h2io", "l7/internal/upstreamconn", "l7/route", "sni", "upstream"},
 	"l7/internal/downstreamconn":          {"internal/telemetry/accesslog", "internal/eventloop", "internal/eventloop/freelist", "l7/head", "l7/http1", "l7/http2", "l7/internal/h2io", "l7/internal/upstreamconn"},
 	"l7/internal/h2io":                    {"internal/eventloop", "l7/http2"},

@@ -143,7 +143,7 @@ func localView(p *topology.Pool, b *topology.Backend, connectOnly bool) cluster.
 		o.Served = conns.Served
 	}
 	out := status.Ejected() || status.Weight == 0 || p.Live().IsStandby(b.Live())
-	return cluster.LocalView{Evidence: o, Late: probes.Late, Drained: status.Draining, Out: out}
+	return cluster.LocalView{Observations: o, Late: probes.Late, Drained: status.Draining, Out: out}
 }
 
 // evaluateHealth evaluates the named backends and those that are due, and applies the decisions.

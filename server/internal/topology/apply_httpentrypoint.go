@@ -21,7 +21,7 @@ func (a *applier) makeHTTPEntrypoint(name string, t *table) (http l4.Handler, ht
 	if p == nil {
 		return nil, nil, nil
 	}
-	t.httpSettings = exchange.EntrypointSettings{FrontOptions: p.Options}
+	t.httpSettings = exchange.EntrypointSettings{EntrypointOptions: p.Options}
 	t.httpEntrypoint = a.t.http.entrypoints[name]
 	scope, patched := a.to.PatchScope(a.t.plan)
 	old := a.t.plan.Entrypoints[name].HTTP
@@ -121,7 +121,7 @@ func (a *applier) setHTTPEntrypoint(name string, t *table) (undo func()) {
 	before := e.Settings()
 	if t.httpEntrypoint == nil {
 		empty, _ := route.NewTable[*exchange.Router](nil) // an empty table is valid
-		settings = exchange.EntrypointSettings{FrontOptions: before.FrontOptions, Table: empty}
+		settings = exchange.EntrypointSettings{EntrypointOptions: before.EntrypointOptions, Table: empty}
 	}
 	undoMap := replace(a.t.http.entrypoints, name, e)
 	e.Set(settings)

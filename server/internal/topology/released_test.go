@@ -1,5 +1,3 @@
-//lint:file-ignore SA1019 The offers of earlier releases have deprecated fields.
-
 package topology
 
 import (
@@ -274,8 +272,8 @@ func releasedOfferOf(r parttest.Release) releasedOffer {
 					Since: r.Time(22, 282718905), At: r.Time(43, 850598972), Duration: 789331, Streak: 17,
 					Error: "connect: connection refused", CheckedRole: "redis primary",
 					Decision: cluster.Decision{
-						State: cluster.Down, Cause: cluster.OwnFailure, Falls: 1,
-						Since: r.Time(22, 284083213), Until: r.Time(24, 284083213),
+						State: cluster.Down, Cause: cluster.OwnFailure,
+						Since: r.Time(22, 284083213),
 					},
 				},
 				{
@@ -283,8 +281,8 @@ func releasedOfferOf(r parttest.Release) releasedOffer {
 					Since: r.Time(22, 284725077), At: r.Time(44, 352651908), Duration: 1176967, Streak: 13,
 					CheckedRole: "redis primary", Role: "primary", InService: r.Time(22, 285039026),
 					Decision: cluster.Decision{
-						State: cluster.Up, Cause: cluster.OwnSuccess, Falls: 1,
-						Since: r.Time(22, 286413864), Until: r.Time(18, 973558978),
+						State: cluster.Up, Cause: cluster.OwnSuccess,
+						Since: r.Time(22, 286413864),
 					},
 				},
 				{
@@ -292,8 +290,8 @@ func releasedOfferOf(r parttest.Release) releasedOffer {
 					Since: r.Time(16, 977663335), At: r.Time(44, 525660883), Duration: 388088, Streak: 16,
 					Error: "connect: connection refused",
 					Decision: cluster.Decision{
-						State: cluster.Down, Cause: cluster.OwnFailure, Down: 1, Falls: 1,
-						Since: r.Time(16, 977683031), Looked: r.Time(16, 973558978), Until: r.Time(18, 977683031),
+						State: cluster.Down, Cause: cluster.OwnFailure, Down: 1,
+						Since: r.Time(16, 977683031), Looked: r.Time(16, 973558978),
 					},
 				},
 				{
@@ -323,8 +321,8 @@ func releasedOfferOf(r parttest.Release) releasedOffer {
 					Since: r.Time(22, 27822814), At: r.Time(45, 979006041), Duration: 393241, Streak: 18,
 					Error: "connect: connection refused", CheckedRole: "redis primary",
 					Decision: cluster.Decision{
-						State: cluster.Down, Cause: cluster.OwnFailure, Falls: 1,
-						Since: r.Time(22, 27936938), Until: r.Time(24, 27936938),
+						State: cluster.Down, Cause: cluster.OwnFailure,
+						Since: r.Time(22, 27936938),
 					},
 				},
 				{
@@ -332,8 +330,8 @@ func releasedOfferOf(r parttest.Release) releasedOffer {
 					Since: r.Time(22, 29372631), At: r.Time(46, 427551999), Duration: 1837789, Streak: 14,
 					CheckedRole: "redis primary", Role: "primary", InService: r.Time(22, 29629091),
 					Decision: cluster.Decision{
-						State: cluster.Up, Cause: cluster.OwnSuccess, Falls: 1,
-						Since: r.Time(22, 29634252), Until: r.Time(18, 939423571),
+						State: cluster.Up, Cause: cluster.OwnSuccess,
+						Since: r.Time(22, 29634252),
 					},
 				},
 				{
@@ -341,8 +339,8 @@ func releasedOfferOf(r parttest.Release) releasedOffer {
 					Since: r.Time(16, 935723487), At: r.Time(44, 525675695), Duration: 369861, Streak: 15,
 					Error: "connect: connection refused", InService: r.Time(42, 624078058),
 					Decision: cluster.Decision{
-						State: cluster.Down, Cause: cluster.OwnFailure, Down: 1, Falls: 1,
-						Since: r.Time(16, 948293175), Until: r.Time(18, 948293175),
+						State: cluster.Down, Cause: cluster.OwnFailure, Down: 1,
+						Since: r.Time(16, 948293175),
 					},
 				},
 				{
