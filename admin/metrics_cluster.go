@@ -74,13 +74,11 @@ func clusterMetrics() []metricInfo[Cluster] {
 	return []metricInfo[Cluster]{
 		{"weir_cluster_settled", "Whether reports of the other nodes have arrived since the start, or the wait for them has timed out.", gauge, func(c *Cluster) float64 { return boolValue(c.Settled) }},
 		{"weir_cluster_awareness_score", "Memberlist health score of this node; 0 is healthy.", gauge, func(c *Cluster) float64 { return float64(c.Awareness) }},
-		{"weir_cluster_distrusted_members", "Deprecated: always 0.", gauge, members(func(m *Member) bool { return m.State == memberAlive && m.Distrusted })},
 		{"weir_cluster_state_unwritable_members", "Live members that cannot write their state file, so that overrides and keys are lost in a restart.", gauge, members(func(m *Member) bool { return m.State == memberAlive && m.StateUnwritable })},
 		{"weir_cluster_state_unusable_members", "Live members whose state file was unusable at their start; it is kept for inspection.", gauge, members(func(m *Member) bool { return m.State == memberAlive && m.StateUnusable })},
 		{"weir_cluster_config_drift", "Live members whose configuration differs from that of this node.", gauge, members((*Member).differs)},
 		{"weir_cluster_table_drift", "Services for which members have different hash tables.", gauge, func(c *Cluster) float64 { return float64(len(c.Status().TableDrift)) }},
 		{"weir_cluster_contested_names", "Names claimed by two nodes.", gauge, func(c *Cluster) float64 { return float64(len(c.Status().Contested)) }},
-		{"weir_cluster_verdict_disagreements_total", "Deprecated: always 0.", counter, func(c *Cluster) float64 { return float64(c.Disagreements) }},
 		{"weir_cluster_virtual_addresses_taken_total", "How often this node has taken a virtual IP.", counter, func(c *Cluster) float64 { return float64(c.VirtualAddressesTaken) }},
 		{"weir_cluster_cells", "Replicated records of all members, including tombstones.", gauge, func(c *Cluster) float64 { return float64(c.Cells) }},
 		{"weir_cluster_orders", "Overrides, including cancelled ones.", gauge, func(c *Cluster) float64 { return float64(c.Orders) }},

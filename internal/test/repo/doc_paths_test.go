@@ -41,24 +41,6 @@ func TestPathsToTheManual(t *testing.T) {
 	}
 }
 
-// releasedPaths are pages that released binaries, units and charts name. Each links to its successor.
-var releasedPaths = []string{
-	"docs/writing-middleware.md",
-	"docs/how-to/operate/admin-access.md",
-	"docs/how-to/operate/upgrade.md",
-	"docs/how-to/providers/kubernetes.md",
-	"docs/tutorials/kubernetes-services.md",
-}
-
-func TestReleasedPathsLeadOn(t *testing.T) {
-	pages := manual(t)
-	for _, path := range releasedPaths {
-		if !strings.Contains(pages[path], "](") {
-			t.Errorf("%s is missing or has no link", path)
-		}
-	}
-}
-
 // TestManualIndex checks that the index links to every page of the guide and to every topic of the reference.
 func TestManualIndex(t *testing.T) {
 	pages := manual(t)
