@@ -79,11 +79,10 @@ type ConnectionReport struct {
 
 // NodeConnections is the number of matching connections in all processes of a node.
 type NodeConnections struct {
-	Node     string `json:"node"`
-	Self     bool   `json:"self,omitempty"` // the node that was asked
-	Count    int    `json:"count"`
-	Error    string `json:"error,omitempty"`    // why Count may be too low
-	Outdated bool   `json:"outdated,omitempty"` // the node's release does not report connections
+	Node  string `json:"node"`
+	Self  bool   `json:"self,omitempty"` // the node that was asked
+	Count int    `json:"count"`
+	Error string `json:"error,omitempty"` // why Count may be too low
 
 	// Uncounted is set by ActiveByNode if Count omits TCP connections with direct server return.
 	Uncounted bool `json:"uncounted,omitempty"`

@@ -129,7 +129,7 @@ func (c *BackendCount) add(b *Backend) {
 
 // Findings are the current problems of a node, worst first, and its notices.
 type Findings struct {
-	Problems []Finding `json:"problems"` // nil in the Status of earlier releases
+	Problems []Finding `json:"problems"`
 	Notices  []Finding `json:"notices"`
 	Omitted  int       `json:"omittedProblems,omitempty"` // problems beyond the limit of the list
 

@@ -15,8 +15,6 @@ func (c *Client) Ready(ctx context.Context) (reasons []string, err error) {
 		return nil, err
 	case status != http.StatusServiceUnavailable:
 		return nil, c.apiError(status, text)
-	case string(text) != notReadyText: // earlier releases list the reasons here
-		return strings.Split(strings.TrimSpace(string(text)), "\n"), nil
 	}
 	status, text, err = c.getText(ctx, "/readyz?verbose")
 	if err != nil || status == http.StatusOK {

@@ -1406,7 +1406,6 @@ components:
         self: {type: boolean, description: "the node that was asked"}
         count: {type: integer}
         error: {type: string, description: "why count may be too low"}
-        outdated: {type: boolean, description: "the node's release does not report connections"}
         uncounted: {type: boolean, description: "count omits TCP connections with direct server return; only in /connections/active"}
     CloseConnections:
       description: "The body of a request to close connections. It must have a condition, or All."

@@ -19,7 +19,7 @@ func onLocalSocket(r *http.Request) bool {
 func (s *Server) serveLocal() (stop func()) {
 	ln, err := localsocket.Listen(s.localName)
 	if err != nil {
-		s.o.Log.Warn("cannot open the local socket; systemctl reload will not report its result", "error", err)
+		s.o.Log.Warn("cannot open the local socket; systemctl reload will fail, so send SIGHUP instead", "error", err)
 		return func() {}
 	}
 	go func() { _ = s.http.Serve(ln) }() // fails only when ln is closed

@@ -25,7 +25,6 @@ type MemberView struct {
 	RTT       time.Duration // of probes, moving average; zero: not measured yet
 	Delay     time.Duration // one-way delay of heartbeats from this node to it, moving average; zero: not measured yet
 	NoUDP     bool          // it is alive, but responds to probes only over TCP
-	Legacy    bool          // it last ran a release before 0.5.0
 
 	Unsaved  bool // it cannot write its state file, so it loses orders and keys when it restarts
 	Unusable bool // its state file was unusable when it started
@@ -52,7 +51,7 @@ func (n *Node) Members() ([]MemberView, error) {
 		for _, p := range l.members.snapshot() {
 			views = append(views, l.view(MemberView{
 				Name: p.node.Name, Addr: addrOf(&p.node), State: p.state, Since: p.since, Version: p.meta.version,
-				Awareness: p.link.score, RTT: p.link.rtt, Delay: p.link.delay, Legacy: !p.meta.lifelines,
+				Awareness: p.link.score, RTT: p.link.rtt, Delay: p.link.delay,
 				NoUDP: p.state == MemberAlive && p.link.lacksUDP(l.timing, l.members.size(), now),
 			}))
 		}

@@ -10,7 +10,7 @@ const metaVersion = 1
 type meta struct {
 	boot      uint64
 	version   string
-	lifelines bool // its release accepts them
+	lifelines bool // it accepts them; without this flag, 0.6.0 takes a node for one before 0.5.0
 }
 
 func (m meta) encode() []byte {

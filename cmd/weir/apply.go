@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -41,7 +40,7 @@ A configuration that removes most routers or servers, such as an empty file, nee
 		if *dryRun {
 			return previewReload(cmd)
 		}
-		if signaled, err := resolvePID(cmd, syscall.SIGHUP); signaled != 0 || err != nil {
+		if err := resolvePID(cmd); err != nil {
 			return err
 		}
 		timeout := callTimeout
@@ -68,9 +67,6 @@ func previewReload(cmd *cobra.Command) error {
 		return usage(cmd, errors.New("--dry-run needs the admin endpoint: omit --pid"))
 	}
 	preview, err := fetch(cmd, (*admin.Client).PreviewReload)
-	if lacksRoute(err) {
-		return fmt.Errorf(`the running weir is too old for --dry-run; use "weir config apply --dry-run FILE": %w`, err)
-	}
 	if err != nil {
 		return err
 	}

@@ -162,10 +162,6 @@ func findConnections(cmd *cobra.Command, ids []string, sort string, limit int) (
 	err = call(cmd, func(ctx context.Context, c *admin.Client) error {
 		q.Backend = filterOf(cmd).server // call has replaced a name
 		report, err := connectionsToHost(ctx, c, filterOf(cmd), q)
-		if lacksRoute(err) && !q.AllNodes && q.SourcePort == 0 {
-			report.Nodes = nodeCounts{{Self: true}}
-			report.Connections, report.Nodes[0].Count, err = c.Connections(ctx, q.ConnectionFilter, sort, limit)
-		}
 		found.list = report.Connections
 		for _, n := range report.Nodes {
 			if n.Self || q.AllNodes {

@@ -99,8 +99,8 @@ const (
 	drainSkew     = 2 * time.Second  // how much later than this node another one may close its last connections
 )
 
-// waitUntilDrained waits until no node has connections to the targets. A node of an earlier release does not report
-// its connections, but has closed them at the end of a timed drain. The same applies to direct server return.
+// waitUntilDrained waits until no node has connections to the targets. With direct server return, a node cannot count
+// its connections, but has closed them at the end of a timed drain.
 func waitUntilDrained(cmd *cobra.Command, targets []target, drain admin.Order) error {
 	end := time.Now().Add(drain.Over + drainSkew)
 	confirmed, completeAt := false, time.Now()
@@ -117,10 +117,7 @@ func waitUntilDrained(cmd *cobra.Command, targets []target, drain admin.Order) e
 			return fmt.Errorf("the drain is active, but %w: check for open connections on the server, "+
 				"or add --over to end them at a deadline", errUncounted)
 		}
-		closing := (uncounted || slices.ContainsFunc(nodes, isOutdated)) && time.Now().Before(end)
-		if drain.Over > 0 {
-			nodes = slices.DeleteFunc(nodes, isOutdated)
-		}
+		closing := uncounted && time.Now().Before(end)
 		incomplete := nodes.err()
 		if incomplete == nil {
 			completeAt = time.Now()
@@ -130,7 +127,7 @@ func waitUntilDrained(cmd *cobra.Command, targets []target, drain admin.Order) e
 			if time.Since(reported) >= drainProgress {
 				reported = time.Now()
 				progress := count(nodes.total(), "connection") + " left"
-				if closing && uncounted {
+				if closing {
 					progress = "waiting for the deadline: " + errUncounted.Error()
 				}
 				fmt.Fprintln(cmd.ErrOrStderr(), progress)
@@ -157,10 +154,6 @@ func countActive(cmd *cobra.Command, targets []target) (all nodeCounts, err erro
 		nodes, err := fetch(cmd, func(c *admin.Client, ctx context.Context) ([]admin.NodeConnections, error) {
 			return c.ActiveByNode(ctx, t.service, t.protocol, t.server)
 		})
-		if lacksRoute(err) {
-			return nil, fmt.Errorf("the drain is active, but cannot be awaited; if weir is older than this command, "+
-				`run "weir upgrade": %w`, err)
-		}
 		if err != nil {
 			return nil, err
 		}

@@ -32,8 +32,6 @@ each event is then one line.`,
   weir events --service orders --kind backend-down,ejected`,
 	}, func(ctx context.Context, c *admin.Client) ([]admin.Event, error) {
 		events, err := c.Events(ctx, filter)
-		now := time.Now()
-		events = slices.DeleteFunc(events, func(e admin.Event) bool { return !filter.Selects(&e, now) }) // for old releases
 		return latest(&span, events, func(e admin.Event) time.Time { return e.Time }), err
 	})
 	addHistoryFlags(cmd, &filter)

@@ -136,8 +136,6 @@ func explainAddress(cmd *cobra.Command, service, name string) error {
 	})
 	const noURL = "not an http, https, tcp, tls, postgres or udp URL"
 	switch {
-	case lacksRoute(err):
-		return usage(cmd, fmt.Errorf("%q is %s, and the running weir is too old to explain anything else", name, noURL))
 	case err != nil:
 		return err
 	case len(all) == 0:

@@ -22,7 +22,9 @@ func TestExplain(t *testing.T) {
 		}
 		return []admin.Explanation{e}, nil
 	}
-	endpoint := httptest.NewServer(admin.New(admin.Options{Explain: explain}).Handler())
+	endpoint := httptest.NewServer(admin.New(admin.Options{
+		Weir: fixedState{}, Explain: explain, ExplainAddress: func(string) []admin.ExplainedAddress { return nil },
+	}).Handler())
 	defer endpoint.Close()
 	run := func(line string) (int, string, string) {
 		return weir(append(strings.Fields("explain "+line), "--admin", endpoint.Listener.Addr().String())...)

@@ -20,7 +20,7 @@ func TestHealth(t *testing.T) {
 	if code, _, stderr := weir("health", "--admin", weirtest.Refused(t)); code != exitFailure || !strings.Contains(stderr, "does not respond") {
 		t.Errorf("nothing runs: exit code %d, %s", code, stderr)
 	}
-	notReady := weirtest.Serve(t, weirtest.Answer("HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: 33\r\n\r\nweir is stopping\nno configuration"))
+	notReady := weirtest.Serve(t, weirtest.Answer("HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: 37\r\n\r\n- weir is stopping\n- no configuration"))
 	code, _, stderr := weir("health", "--admin", notReady.Addr)
 	if want := "weir: not ready: weir is stopping\nweir: not ready: no configuration\n"; code != exitFailure || stderr != want {
 		t.Errorf("not ready: exit code %d, %q, want %q", code, stderr, want)

@@ -101,11 +101,7 @@ func countInFlight(ctx context.Context, c *admin.Client, held *admin.Held) (publ
 	if published.total() > 0 {
 		return published, nil
 	}
-	nodes, err := c.ActiveByNode(ctx, held.Service, held.Protocol, "")
-	if lacksRoute(err) {
-		return published, nil
-	}
-	return slices.DeleteFunc(nodes, isOutdated), err
+	return c.ActiveByNode(ctx, held.Service, held.Protocol, "")
 }
 
 // waitUntilIdle waits until all nodes have confirmed a hold, and have nothing in flight.

@@ -3,8 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
-	"strings"
 	"syscall"
 	"time"
 
@@ -22,34 +20,22 @@ func addPIDFlag(cmd *cobra.Command) {
 	cmd.Flags().Int("pid", 0, "`ID` of weir's process or of its service's main process, instead of --admin")
 }
 
-// resolvePID points --admin at the local socket of the process in --pid. Release 0.3.0 and older have no such socket.
-// Their process gets a signal instead, and its ID is returned.
-func resolvePID(cmd *cobra.Command, fallback syscall.Signal) (signaled int, err error) {
+// resolvePID points --admin at the local socket of the process in --pid.
+func resolvePID(cmd *cobra.Command) error {
 	if !cmd.Flags().Changed("pid") {
-		return 0, nil
+		return nil
 	}
 	pid, _ := cmd.Flags().GetInt("pid") // fails only for an unknown flag
 	if pid < 1 || cmd.Flags().Changed("admin") {
-		return 0, usage(cmd, errors.New("--pid must be positive, and cannot be combined with --admin"))
+		return usage(cmd, errors.New("--pid must be positive, and cannot be combined with --admin"))
 	}
 	if err := syscall.Kill(pid, 0); err != nil {
-		return 0, fmt.Errorf("process %d: %w; run this command as root or as the user of a running weir", pid, err)
+		return fmt.Errorf("process %d: %w; run this command as root or as the user of a running weir", pid, err)
 	}
-	if name, _ := awaitLocalSocket(pid, handoverTime); name != "" {
-		return 0, cmd.Flags().Set("admin", "unix:"+name)
-	}
-	if name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)); !strings.HasPrefix(string(name), "weir") {
-		return 0, fmt.Errorf("process %d is not weir", pid)
-	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "weir: process %d has no local socket, so it gets a signal and logs the result\n", pid)
-	return pid, syscall.Kill(pid, fallback)
-}
-
-func awaitLocalSocket(pid int, timeout time.Duration) (name string, owner int) {
-	for end := time.Now().Add(timeout); ; time.Sleep(50 * time.Millisecond) {
-		name, owner = localsocket.Find(pid)
-		if name != "" || time.Now().After(end) {
-			return name, owner
+	for end := time.Now().Add(handoverTime); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+		if name, _ := localsocket.Find(pid); name != "" {
+			return cmd.Flags().Set("admin", "unix:"+name)
 		}
 	}
+	return fmt.Errorf("process %d is not weir, or has no local socket in this network namespace", pid)
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -66,13 +65,4 @@ func (nodes nodeCounts) err() error {
 // isKnownBusy excludes a node with a hung process, whose count would never change.
 func isKnownBusy(n admin.NodeConnections) bool { return n.Count > 0 && n.Error == "" }
 
-func isOutdated(n admin.NodeConnections) bool { return n.Outdated }
-
 func isUncounted(n admin.NodeConnections) bool { return n.Uncounted }
-
-// lacksRoute reports whether a request may have failed because weir is of an earlier release.
-func lacksRoute(err error) bool {
-	var refusal *admin.APIError
-	return errors.As(err, &refusal) &&
-		(refusal.Status == http.StatusNotFound || refusal.Status == http.StatusNotImplemented)
-}

@@ -9,7 +9,6 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -101,16 +100,8 @@ reason and exits with 1. SIGUSR2 starts the same upgrade and logs the result.
 	probation := cmd.Flags().Duration("probation", admin.DefaultProbation,
 		"`time` during which the old process takes over again if the new one exits, at most 1h")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		signaled, err := resolvePID(cmd, syscall.SIGUSR2)
-		if err != nil {
+		if err := resolvePID(cmd); err != nil {
 			return err
-		}
-		if signaled != 0 {
-			_, successor := awaitLocalSocket(signaled, *timeout)
-			if successor == 0 {
-				return fmt.Errorf("no new process has taken over within %v; see weir's log", *timeout)
-			}
-			return printResult(cmd, admin.Upgraded{PID: successor}, "process %d serves\n", successor)
 		}
 		return callWithin(cmd, *timeout+callTimeout, func(ctx context.Context, c *admin.Client) error {
 			result, err := c.Upgrade(ctx, *timeout, *probation)

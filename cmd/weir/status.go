@@ -43,8 +43,7 @@ For a service or a server, show only its problems, followed by its servers.`,
 		} else {
 			err = printSelectedStatus(cmd, r)
 		}
-		healthy := r.Problems != nil && len(r.Problems) == 0 // an old release does not list its problems
-		if err == nil && *strict && !healthy {
+		if err == nil && *strict && len(r.Problems) > 0 {
 			return reportedError{}
 		}
 		return err
@@ -146,9 +145,7 @@ func formatFindings(r *admin.Status, s screen) string {
 			fmt.Fprintln(&b, "  ... and more; see weir status -o json")
 		}
 	}
-	if r.Problems == nil {
-		fmt.Fprintln(&b, `The running weir is too old to list its problems; see "weir top".`)
-	} else if len(r.Problems) == 0 {
+	if len(r.Problems) == 0 {
 		fmt.Fprintln(&b, s.paint(green, "No problems."))
 	}
 	list("Problems:", r.Problems)

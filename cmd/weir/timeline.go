@@ -94,9 +94,6 @@ func parseWindow(since, until string, now time.Time) (maxAge, minAge time.Durati
 func printTimeline(cmd *cobra.Command, filter *admin.HistoryFilter, span *window) error {
 	return call(cmd, func(ctx context.Context, c *admin.Client) error {
 		t, err := c.Timeline(ctx, *filter)
-		if lacksRoute(err) {
-			return fmt.Errorf(`the running weir is too old for --all-nodes; run "weir upgrade": %w`, err)
-		}
 		if err == nil && len(t.Events) == 0 {
 			err = checkNames(ctx, c, cmd)
 		}

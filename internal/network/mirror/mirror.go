@@ -72,8 +72,6 @@ type Stats struct {
 	Protected int // of the others, the flows that every responding node could continue, if there is such a node
 	Copies    int // of responding nodes' flows
 
-	OnOutdatedNode int // unprotected flows; see offload.Node.Outdated
-
 	Silent []string // live nodes that do not respond
 
 	Refusals map[string]offload.Problem // why other nodes could not continue flows of this node
@@ -251,8 +249,6 @@ func (m *Mirror) count(now time.Time) *Stats {
 		switch {
 		case flow.OnHost:
 			s.OnHost++
-		case flow.OnOutdatedNode:
-			s.OnOutdatedNode++
 		case len(responding) > 0 && !slices.ContainsFunc(responding, lacks):
 			s.Protected++
 		}

@@ -6,7 +6,6 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/google/nftables"
@@ -29,9 +28,6 @@ const (
 // bypassers holds the addresses of the clients that bypass the entrypoints. It is safe for concurrent use.
 type bypassers struct {
 	changed func() // must not block
-	// unused is set while a node has an earlier release. That node does not pin the forwarded connections of these
-	// clients, so all replies need the translation.
-	unused atomic.Bool
 
 	mu    sync.Mutex
 	addrs map[netip.Addr]bool // replaced, never changed
@@ -62,9 +58,6 @@ func (s *bypassers) add(addrs []netip.Addr) {
 // apply sets Service.bypassers.
 func (s *bypassers) apply(services []Service) {
 	addrs := s.load()
-	if s.unused.Load() {
-		addrs = nil
-	}
 	for i := range services {
 		if services[i].movesConnections() {
 			services[i].bypassers = addrs
@@ -72,7 +65,7 @@ func (s *bypassers) apply(services []Service) {
 	}
 }
 
-// messages encodes each address as a pin with port 0, which earlier releases do not apply.
+// messages encodes each address as a pin with port 0.
 func (s *bypassers) messages() [][]byte {
 	var w pinWriter
 	for addr := range s.load() {
@@ -101,10 +94,6 @@ func (s *bypassers) run(ctx context.Context, table string, services func() []Ser
 	for backoff.Sleep(ctx, bypassInterval) == nil {
 		if !slices.ContainsFunc(services(), Service.movesConnections) {
 			continue
-		}
-		legacy := hooks.HasLegacy()
-		if s.unused.Swap(legacy) != legacy {
-			s.changed()
 		}
 		s.add(readBypassers(table))
 		for _, b := range s.messages() {

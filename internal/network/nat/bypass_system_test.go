@@ -3,7 +3,6 @@
 package nat
 
 import (
-	"net/netip"
 	"testing"
 	"time"
 )
@@ -70,20 +69,6 @@ func TestBypassingConnectionSurvivesAReturn(t *testing.T) {
 		s.sh(s.balancer, "nft delete table inet t")
 		owner.onAddressAdded(a.virtual.Addr())
 		s.balancer.Do(func() { owner.step(time.Now()) })
-		passes(t, ends[1], ends[0])
-	}
-}
-
-func TestRepliesToBypassersAreTranslatedBesideAnEarlierRelease(t *testing.T) {
-	t.Parallel()
-	for _, a := range tierFamilies {
-		s := newTier(t)
-		service := a.service(SourcePort)
-		next := s.load(service)
-		ends := s.quickConnections(a, 1)[0]
-		next.bypassers.add([]netip.Addr{addrOfEnd(ends[0].LocalAddr()).Addr()})
-		next.bypassers.unused.Store(true)
-		s.takeOver(next, service)
 		passes(t, ends[1], ends[0])
 	}
 }

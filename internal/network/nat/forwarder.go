@@ -33,7 +33,6 @@ type Hooks struct {
 	Notify    func(problem bool, text string) // reports that a firewall problem has begun or ended
 	Lost      func(sweep.End)                 // reports an end of a deleted connection, which may miss its reset
 	Stranded  func(sweep.End)                 // like Lost, for an end that cannot continue on another node
-	HasLegacy func() bool                     // reports whether another node has a release before 0.5.0
 }
 
 // Forwarder keeps an nftables table in sync with the services passed to Set. Run does the work, so that most other
@@ -104,7 +103,7 @@ func New(table string, log *slog.Logger) *Forwarder {
 	f.bypassers.changed = f.inbox.signal
 	f.SetHooks(Hooks{
 		Broadcast: func([]byte) {}, Release: func([]RelayedFlow) {}, Notify: func(bool, string) {},
-		Lost: func(sweep.End) {}, Stranded: func(sweep.End) {}, HasLegacy: func() bool { return false },
+		Lost: func(sweep.End) {}, Stranded: func(sweep.End) {},
 	})
 
 	k := &f.kernel

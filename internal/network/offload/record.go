@@ -53,8 +53,6 @@ type FlowVersion struct {
 	Slot    uint32
 	Version uint64
 	OnHost  bool // the client or the server runs on this host
-
-	OnOutdatedNode bool // see Node.Outdated
 }
 
 // Versions appends the slots that have a Record to all, in ascending order.
@@ -63,7 +61,7 @@ func (e *Engine) Versions(all []FlowVersion) []FlowVersion {
 	for slot := range e.occupancy.slots() {
 		if version := e.version(slot); version != 0 {
 			f := &e.translator.Flows[slot]
-			all = append(all, FlowVersion{slot, version, isOnHost(f, client) || isOnHost(f, server), e.onOutdatedNode(f)})
+			all = append(all, FlowVersion{slot, version, isOnHost(f, client) || isOnHost(f, server)})
 		}
 	}
 	return all

@@ -49,7 +49,6 @@ func (e *Engine) VirtualIP(ip netip.Addr) *VirtualIP {
 type Node struct {
 	Addrs    []netip.Addr
 	Complete bool // Addrs includes the virtual IPs that the host has
-	Outdated bool // it confirms the flows of its own clients and servers, but cannot continue them
 
 	Servers []netip.AddrPort // on the host, and reached without NAT
 }
@@ -70,15 +69,6 @@ func (e *Engine) nodeAt(ip netip.Addr) (n Node, found bool) {
 func (n Node) mayHave(v *VirtualIP) bool {
 	inGroup := func(ip netip.Addr) bool { return slices.Contains(v.Addrs, ip) }
 	return !n.Complete || slices.ContainsFunc(n.Addrs, inGroup)
-}
-
-// onOutdatedNode reports whether the client or the server of a flow runs on a node with Node.Outdated.
-func (e *Engine) onOutdatedNode(f *translator.Flow) bool {
-	all := e.nodes.Load()
-	if all == nil {
-		return false
-	}
-	return (*all)[f.Peers[client].Key.Remote().Addr()].Outdated || (*all)[f.Peers[server].Key.Remote().Addr()].Outdated
 }
 
 // SetTwins sets the address of the other IP version for each server that accepts both. The map must not change

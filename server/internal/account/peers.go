@@ -19,7 +19,7 @@ import (
 
 const (
 	messageTag = clustertag.Connections
-	// supportKey is the record by which a node says that it responds to queries.
+	// supportKey is the record by which a node says that it responds to queries. 0.6.0 asks only such nodes.
 	supportKey = cluster.Key(cluster.KindData) + messageTag
 
 	nodeTimeout   = processTimeout + exitTimeout + 2*time.Second
@@ -32,10 +32,7 @@ const (
 	maxAsking = 3
 )
 
-var (
-	errUnreachable = errors.New(`it does not respond: see "weir cluster members"`)
-	errOutdated    = errors.New("its release does not report connections: run the command there, or upgrade it")
-)
+var errUnreachable = errors.New(`it does not respond: see "weir cluster members"`)
 
 // message is a query or a result between nodes.
 type message struct {
@@ -112,14 +109,13 @@ func (p *peers) respond(to string, m message) {
 
 type nodeResult struct {
 	result
-	node           string
-	self, outdated bool
+	node string
+	self bool
 }
 
 func (r *nodeResult) summary() admin.NodeConnections {
 	return admin.NodeConnections{
-		Node: r.node, Self: r.self, Count: r.Count, Error: strings.Join(r.Errors, "; "), Outdated: r.outdated,
-		Uncounted: r.Uncounted,
+		Node: r.node, Self: r.self, Count: r.Count, Error: strings.Join(r.Errors, "; "), Uncounted: r.Uncounted,
 	}
 }
 
@@ -139,8 +135,6 @@ func (p *peers) askAll(ctx context.Context, local, remote query) []*nodeResult {
 			continue
 		case m.State != cluster.MemberAlive:
 			r.result = failure(errUnreachable)
-		case isOutdated(self, m):
-			r.result, r.outdated = failure(errOutdated), true
 		default:
 			asking.Go(func() { r.result = p.ask(ctx, self, m.Name, remote) })
 		}
@@ -164,17 +158,6 @@ func (p *peers) members() (self *node.Member, all []cluster.MemberView, err erro
 		all, err = self.Members()
 	}
 	return self, all, err
-}
-
-// isOutdated reports whether a member is known not to respond to queries. A member publishes its configuration's
-// checksum after supportKey.
-func isOutdated(self *node.Member, m cluster.MemberView) (outdated bool) {
-	// Read fails only if the node has stopped.
-	_ = self.Read(func(store *cluster.Store, _ cluster.Members, _ *cluster.OperatorOrders) {
-		r, ok := store.Get(m.Name, supportKey)
-		outdated = m.Configured && !m.Confirmed.IsZero() && (!ok || r.Boot != m.Boot)
-	})
-	return outdated
 }
 
 func (p *peers) ask(ctx context.Context, self *node.Member, to string, q query) result {

@@ -14,7 +14,7 @@ import (
 
 // Unapplied returns the nodes on which a saved override may have no effect, because they use its servers under another
 // service name. It asks all given nodes, because providers can give other names to nodes with the same files. The result
-// includes a node that does not respond. Earlier releases reject the query, and their acknowledgment stands.
+// includes a node that does not respond.
 func (a *Account) Unapplied(ctx context.Context, self *node.Member, t cluster.Target, nodes []string) ([]string, error) {
 	members, err := self.Members()
 	if err != nil {
@@ -33,9 +33,7 @@ func (a *Account) Unapplied(ctx context.Context, self *node.Member, t cluster.Ta
 	inDoubt := make([]bool, len(members))
 	var asking sync.WaitGroup
 	for i, m := range members {
-		if !isOutdated(self, m) {
-			asking.Go(func() { inDoubt[i] = a.peers.ask(ctx, self, m.Name, q).Uncovered || ctx.Err() != nil })
-		}
+		asking.Go(func() { inDoubt[i] = a.peers.ask(ctx, self, m.Name, q).Uncovered || ctx.Err() != nil })
 	}
 	asking.Wait()
 	var unapplied []string

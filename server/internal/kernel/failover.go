@@ -6,9 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/internal/network/nat"
-	"github.com/weirlb/weir/server/internal/node"
 	"github.com/weirlb/weir/server/internal/topology"
 	"github.com/weirlb/weir/upstream"
 )
@@ -62,13 +60,4 @@ func settledTargets(p *topology.Pool, now time.Time) (all []nat.Target) {
 		return nil
 	}
 	return all
-}
-
-// hasLegacyPeer includes the nodes that have stopped, because their connections may have moved here.
-func hasLegacyPeer(self *node.Member) bool {
-	if self == nil {
-		return false
-	}
-	members, _ := self.Members() // fails only if the node has stopped
-	return slices.ContainsFunc(members, func(m cluster.MemberView) bool { return m.Legacy })
 }

@@ -405,7 +405,6 @@ func (k *Forwarder) hooks() nat.Hooks {
 		Broadcast: k.broadcast,
 		Lost:      k.flowLost,
 		Stranded:  k.sweeper.Lost,
-		HasLegacy: func() bool { return hasLegacyPeer(k.node.Current()) },
 		Release: func(flows []nat.RelayedFlow) {
 			keys := make(map[flow.Key]bool, len(flows))
 			for _, f := range flows {

@@ -270,10 +270,6 @@ func (k *keeper) diagnose(l *problem.List, kept *admin.KeptConnections) {
 		l.Add(problem.Unprotected, "node "+name, "it could not continue this node's connections: "+p.Text).Hint =
 			"on " + name + ": " + p.Fix
 	}
-	if stats.OnOutdatedNode > 0 {
-		const text = "it cannot continue the connections of clients and servers on its own host"
-		l.Add(problem.Unprotected, "a node with release 0.5.0", text).Hint = "upgrade that node"
-	}
 	if p := stats.Refusal; p.Text != "" {
 		l.Add(problem.Unprotected, "this node", "it could not continue another node's connections: "+p.Text).Hint = p.Fix
 	}

@@ -23,8 +23,7 @@ const (
 	serverSize     = net.IPv6len + 2
 )
 
-// A list begins with completeList if it includes the virtual IPs of a host, and otherwise with partialList. Release 0.5.0
-// sends neither, and omits the virtual IPs.
+// A list begins with completeList if it includes the virtual IPs of a host, and otherwise with partialList.
 var (
 	completeList = netip.IPv6Unspecified()
 	partialList  = netip.IPv6Loopback()
@@ -93,13 +92,10 @@ func (n *nodeAddrs) receiveAddrs(from string, message []byte) bool {
 	for wide := range slices.Chunk(list, net.IPv6len) {
 		addrs = append(addrs, netip.AddrFrom16([16]byte(wide)).Unmap())
 	}
-	n.update(from, func(node *offload.Node) {
-		if len(addrs) > 0 && (addrs[0] == completeList || addrs[0] == partialList) {
-			*node = offload.Node{Addrs: addrs[1:], Complete: addrs[0] == completeList, Servers: node.Servers}
-		} else {
-			*node = offload.Node{Addrs: addrs, Outdated: true}
-		}
-	})
+	if len(addrs) == 0 || (addrs[0] != completeList && addrs[0] != partialList) {
+		return false
+	}
+	n.update(from, func(node *offload.Node) { node.Addrs, node.Complete = addrs[1:], addrs[0] == completeList })
 	return true
 }
 

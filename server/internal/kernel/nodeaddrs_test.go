@@ -8,7 +8,7 @@ import (
 	"github.com/weirlb/weir/internal/clustertag"
 )
 
-func TestNodeKeepsServersUntilItsRollback(t *testing.T) {
+func TestNodeKeepsServersWithNewAddresses(t *testing.T) {
 	servers := []netip.AddrPort{netip.MustParseAddrPort("192.0.2.1:5432"), netip.MustParseAddrPort("[2001:db8::1]:6379")}
 	current := append([]byte(clustertag.HostAddrs), completeList.AsSlice()...)
 	var n nodeAddrs
@@ -17,9 +17,8 @@ func TestNodeKeepsServersUntilItsRollback(t *testing.T) {
 	if got := n.byNode["lb1"]; !got.Complete || !slices.Equal(got.Servers, servers) {
 		t.Errorf("got %+v, want a complete list and the servers %v", got, servers)
 	}
-	n.receive("lb1", []byte(clustertag.HostAddrs))
-	if got := n.byNode["lb1"]; !got.Outdated || got.Servers != nil {
-		t.Errorf("after a list of release 0.5.0, got %+v, want an outdated node without servers", got)
+	if n.receive("lb1", []byte(clustertag.HostAddrs)) {
+		t.Error("a list without its first entry is accepted")
 	}
 }
 

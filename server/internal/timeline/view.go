@@ -32,7 +32,7 @@ func (t *Timeline) ViewOf(ctx context.Context, name, target string) (admin.View,
 	}
 	view := t.peers.ask(ctx, self, name, message{Query: &query{}, View: target}).View
 	if view == nil || view.Status < http.StatusOK || http.StatusText(view.Status) == "" {
-		return admin.View{}, fmt.Errorf("%w: node %s has not responded; it may run an earlier release", admin.ErrInvalid, name)
+		return admin.View{}, fmt.Errorf("%w: node %s has not responded", admin.ErrInvalid, name)
 	}
 	return *view, nil
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/discovery"
 	"github.com/weirlb/weir/health"
-	"github.com/weirlb/weir/internal/outcome"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
@@ -42,24 +41,9 @@ type backendState struct {
 	health.Status
 	Error string `json:"error,omitempty"` // Status.Err
 
-	// Release 0.5.0 has these two in place of Outcome.
-	NetworkError bool `json:"networkError,omitempty"`
-	Responds     bool `json:"responds,omitempty"`
-
 	CheckedRole string           `json:"checkedRole,omitempty"` // see Backend.checkedRole
 	InService   time.Time        `json:"inService,omitzero"`    // when its slow start began
 	Decision    cluster.Decision `json:"decision,omitzero"`     // only in a cluster
-}
-
-// outcome returns Outcome, or what an earlier release has passed on of it.
-func (b *backendState) outcome() outcome.Outcome {
-	switch {
-	case b.Outcome.Kind != "" || b.Error == "":
-		return b.Outcome
-	case b.NetworkError && !b.Responds:
-		return outcome.Outcome{Kind: outcome.Reset}
-	}
-	return outcome.Outcome{Kind: outcome.Failed, Responds: b.Responds}
 }
 
 func (t *Topology) inheritedState() inheritedState {
@@ -84,7 +68,7 @@ func (t *Topology) inheritedState() inheritedState {
 			s := b.lastStatus()
 			saved := backendState{
 				Key: b.live.Key(), Status: s, CheckedRole: b.checkedRole(), InService: b.live.Status().Since,
-				Decision: b.Decision(), NetworkError: s.Outcome.NetworkError() || s.Stopping(), Responds: s.Outcome.Responds,
+				Decision: b.Decision(),
 			}
 			saved.Health = b.live.Health()
 			if s.Err != nil {
@@ -111,7 +95,6 @@ func (t *Topology) inherit(state inheritedState, now time.Time) {
 	}
 	for _, b := range state.Backends {
 		status := b.Status
-		status.Outcome = b.outcome()
 		if b.Error != "" {
 			status.Err = errors.New(b.Error)
 		}

@@ -368,7 +368,7 @@ func releasedOfferOf(r parttest.Release) releasedOffer {
 				{
 					Key: upstream.Key{Service: "db", Addr: addr("10.0.1.1:6379")}, Health: upstream.Down,
 					Since: r.Time(12, 732382912), At: r.Time(31, 475983507), Duration: 72632, Streak: 12,
-					Error: "connect: connection refused", FailingSince: r.Time(10, 901436207), NetworkError: true,
+					Error: "connect: connection refused", FailingSince: r.Time(10, 901436207),
 					CheckedRole: "redis primary",
 					Replication: health.Replication{LastRole: "primary"},
 					Decision: cluster.Decision{
@@ -389,7 +389,7 @@ func releasedOfferOf(r parttest.Release) releasedOffer {
 				{
 					Key: upstream.Key{Service: "files@http", Addr: addr("10.0.0.12:81")}, Health: upstream.Down,
 					Since: r.Time(7, 755848646), At: r.Time(32, 529203131), Duration: 184679, Streak: 14,
-					Error: "connect: connection refused", FailingSince: r.Time(7, 705152623), NetworkError: true,
+					Error: "connect: connection refused", FailingSince: r.Time(7, 705152623),
 					InService: r.Time(28, 489676082),
 					Decision: cluster.Decision{
 						State: cluster.Down, Cause: cluster.OwnFailure, Down: 1,
@@ -423,7 +423,7 @@ func releasedOfferOf(r parttest.Release) releasedOffer {
 					Key: upstream.Key{Service: "db", Addr: addr("10.0.1.1:6379")}, Health: upstream.Down,
 					Since: r.Time(-4, 901688836), At: r.Time(23, 1034530), Duration: 378730,
 					Error: "connect: connection refused", Streak: 17, FailingSince: r.Time(-5, 373638098),
-					Outcome: outcome.Outcome{Kind: outcome.Refused, PortClosed: true}, NetworkError: true,
+					Outcome:     outcome.Outcome{Kind: outcome.Refused, PortClosed: true},
 					CheckedRole: "redis primary",
 					Decision: cluster.Decision{
 						State: cluster.Down, Cause: cluster.OwnFailure, Since: r.Time(-4, 901770609),
@@ -444,7 +444,7 @@ func releasedOfferOf(r parttest.Release) releasedOffer {
 					Key: upstream.Key{Service: "files@http", Addr: addr("10.0.0.12:81")}, Health: upstream.Down,
 					Since: r.Time(-11, 972907261), At: r.Time(22, 526098166), Duration: 227286,
 					Error: "connect: connection refused", Streak: 18, FailingSince: r.Time(-11, 944310328),
-					Outcome: outcome.Outcome{Kind: outcome.Refused, PortClosed: true}, NetworkError: true,
+					Outcome:   outcome.Outcome{Kind: outcome.Refused, PortClosed: true},
 					InService: r.Time(19, 644569716),
 					Decision: cluster.Decision{
 						State: cluster.Down, Cause: cluster.OwnFailure, Since: r.Time(-11, 990895917),

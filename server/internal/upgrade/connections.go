@@ -16,7 +16,7 @@ import (
 
 // After the probation, the old process moves its relayed connections to the active process, in rounds:
 //
-//  1. The old process sends one end of a new link (connections). Earlier releases close that link.
+//  1. The old process sends one end of a new link (connections).
 //  2. On the new link, the active process reports whether it can take connections (accepting).
 //  3. The old process pauses some connections, and sends their sockets and state (batch).
 //  4. The active process replies which connections it takes (taken), and only then begins to relay them.
@@ -88,7 +88,7 @@ func (m connMover) round() error {
 	defer link.Close()
 	accepting := false
 	if err := awaitReply(link, messageAccepting, &accepting, replyTimeout); err != nil {
-		return fmt.Errorf("the new process is stopping, hung, or an earlier release: %w", err)
+		return fmt.Errorf("the new process is stopping or hung: %w", err)
 	}
 	if !accepting {
 		return nil

@@ -23,7 +23,6 @@ import (
 const (
 	offerTimeout          = 30 * time.Second // how long a new process waits for the sockets
 	clusterAddressTimeout = 10 * time.Second // how long it waits until the cluster node's address is free
-	firstReportTimeout    = time.Second      // how long clients wait for the counts of an earlier release
 	flowBatch             = 100              // how many UDP flows it takes over between two progress messages
 )
 
@@ -72,7 +71,6 @@ func (p *Predecessor) decodeOffer(m *handover.Message) error {
 	if err := m.Decode(&p.offer.Values); err != nil {
 		return err
 	}
-	p.pid = os.Getppid() // early releases send no PID, and always start their successor themselves
 	p.offer.Get("pid", &p.pid)
 	p.offer.Get("clustered", &p.clustered)
 	p.offer.Get("sockets", &p.sockets)
@@ -171,8 +169,7 @@ func (u *Upgrader) importParcel(p *control.Parcel) error {
 	return p.Err()
 }
 
-// requestClusterAddress makes the predecessor close its cluster node, and returns the state at that time. Releases up
-// to 0.5.0 send none.
+// requestClusterAddress makes the predecessor close its cluster node, and returns the state at that time.
 func (p *Predecessor) requestClusterAddress() (last control.Parcel, err error) {
 	if !p.clustered {
 		return last, nil
@@ -266,7 +263,9 @@ func (u *Upgrader) takeOver(m *handover.Message) error {
 	for _, name := range names {
 		u.continueFlows(name, flows[name], files[name])
 	}
-	u.beginAccepting()
+	for _, e := range u.topology.Entrypoints() {
+		e.Resume()
+	}
 	u.loop.SetRole(control.Active)
 	u.topology.Drains().Reschedule(time.Now())
 	p := u.predecessor
@@ -280,33 +279,6 @@ func (u *Upgrader) takeOver(m *handover.Message) error {
 	u.awaitRestart()
 	u.options.Systemd.NotifyReady()
 	return p.link.Send(messageServing, nil)
-}
-
-// beginAccepting resumes the entrypoints. An earlier release sends no connection counts before its first report, so TCP
-// clients wait briefly for that.
-func (u *Upgrader) beginAccepting() {
-	counted := u.options.Account.Ledger(u.predecessor.pid) != nil
-	for _, e := range u.topology.Entrypoints() {
-		if counted || e.UDP() != nil {
-			e.Resume()
-		}
-	}
-	if counted {
-		return
-	}
-	u.loop.Go(func() {
-		select {
-		case <-u.predecessor.reported:
-		case <-time.After(firstReportTimeout):
-		}
-		u.loop.Call(func() {
-			for _, e := range u.topology.Entrypoints() {
-				if e.TCP() != nil && !e.Closed() && u.loop.Phase().Serving() {
-					e.Resume()
-				}
-			}
-		})
-	})
 }
 
 // continueFlows takes over the UDP flows of an entrypoint. files has the descriptor of each flow.

@@ -12,7 +12,7 @@ import (
 // The owner of an address gets the packets of its former owners' sessions. It forwards them by the lists of these nodes
 // (sessionlist.go). While a former owner is silent, or its list is missing, the owner withholds its resets instead
 // (resetfilter.go), and the clients retransmit. In a planned move, even that delay is avoided: until the list arrives,
-// the owner forwards all connections that have not begun on its own host. Earlier releases send no lists.
+// the owner forwards all connections that have not begun on its own host.
 
 const (
 	// ListSettleTime is how long resets are withheld after a first list, which can lack the latest connections.
@@ -121,22 +121,9 @@ func (w forwarder) resume() bool {
 			f.Previous = p.Name
 		}
 	}
-	if w.needsAdoptedRules() {
-		return false
-	}
 	f.Adopted = time.Time{}
 	f.Outdated = true
 	return true
-}
-
-// needsAdoptedRules reports whether the only former owner runs an earlier release. Such a node lists its UDP flows once
-// before the move, so only the rules of the previous process have them.
-func (w forwarder) needsAdoptedRules() bool {
-	a, f := w.addr, &w.addr.Former
-	if len(a.drainers) != 1 || a.drainers[0].Name != f.Previous {
-		return false
-	}
-	return w.hasSessions(a.drainers[0]) && a.Lists.completed(f.Previous, &a.Address).IsZero()
 }
 
 // next returns the packets to forward. It ends the forwarding to the previous owner when that is due.

@@ -224,26 +224,3 @@ func TestSuccessorWaitsForListOfEarlierOwner(t *testing.T) {
 		}
 	}
 }
-
-func TestUpgradedOwnerKeepsRulesForEarlierRelease(t *testing.T) {
-	s := newSim(t, 1, 2, Address{IP: ip1, Prefer: []string{"lb-1"}})
-	s.run(4*time.Second, nil)
-	former, owner := s.node("lb-1"), s.node("lb-2")
-	former.sessions = true
-	s.requestMove(former, ip1, owner.name)
-	s.run(2*time.Second, nil)
-
-	a := owner.find(ip1)
-	lists := a.Lists
-	a.Lists = nil
-	a.Former = formerOwners{Adopted: s.now.Add(-StartupDelay)}
-	owner.reportOf(owner.Peers[former.name]).ListsSessions = false
-	w := forwarder{owner.Elector, a, s.now}
-	if w.resume() {
-		t.Error("the rules are replaced while only they have the former owner's UDP flows")
-	}
-	a.Lists = lists // as after the former owner's own upgrade
-	if !w.resume() {
-		t.Error("the rules stay after the list has arrived")
-	}
-}
