@@ -16,14 +16,13 @@ import (
 
 func newCluster() *cobra.Command {
 	cmd := &cobra.Command{Use: "cluster", Short: "List nodes, move virtual IPs and rotate cluster keys"}
-	return newParent(cmd, inspection(newNodes()), withReason(newMove()), newForget(), newKeys(),
-		alias("drain", withReason(newDrain())))
+	return newParent(cmd, inspection(newNodes()), withReason(newMove()), newForget(), newKeys())
 }
 
 func newNodes() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "nodes",
-		Aliases: []string{"status", "list", "members"},
+		Aliases: []string{"status", "list"},
 		Short:   "List the nodes of the cluster and their virtual IPs",
 	}
 	return newView(cmd, func(ctx context.Context, c *admin.Client) ([]admin.Member, error) { return c.Members(ctx) })

@@ -48,6 +48,10 @@ var commandHints = map[string]string{
 
 	"clients":     `use "weir top" or "weir connections"`,
 	"ps":          `use "weir status" or "weir connections"`,
+	"backends":    `use "weir servers"`,
+	"members":     `use "weir cluster nodes"`,
+	"vip":         `use "weir cluster nodes"`,
+	"vips":        `use "weir cluster nodes"`,
 	"ports":       `use "weir entrypoints"`,
 	"listeners":   `use "weir entrypoints"`,
 	"info":        `use "weir status"`,

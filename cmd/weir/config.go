@@ -193,8 +193,7 @@ func countObjects(cfg *config.Config) (routers, services int) {
 func newConfig() *cobra.Command {
 	return newParent(&cobra.Command{Use: "config", Short: "Print, apply or roll back a configuration"},
 		newConfigDump(), inspection(newConfigShow()), newConfigDiff(), newConfigSchema(), withReason(newApply()),
-		inspection(newConfigHistory()), withReason(newRollback()),
-		alias("check", newCheck()), alias("reload", newReload()))
+		inspection(newConfigHistory()), withReason(newRollback()))
 }
 
 func newConfigSchema() *cobra.Command {

@@ -31,20 +31,6 @@ func newConnections() *cobra.Command {
 	return cmd
 }
 
-// newConns returns the earlier form of "weir connections", which has --kill instead of a subcommand.
-func newConns() *cobra.Command {
-	cmd := newConnectionList()
-	addCloseFlags(cmd)
-	kill, list := cmd.Flags().Bool("kill", false, `same as "weir connections close"`), cmd.RunE
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if *kill {
-			return closeConnections(cmd, args)
-		}
-		return list(cmd, args)
-	}
-	return cmd
-}
-
 func newConnectionList() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "connections [ID...]",

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"os"
 	"strings"
 	"testing"
@@ -35,26 +36,26 @@ func TestConns(t *testing.T) {
 		stdout, stderr     string // parts
 		want               admin.CloseConnections
 	}{
-		{"a list", "conns --limit 2", "", exitOK, "2 of 5; see --limit", "", admin.CloseConnections{}},
-		{"yes", "conns --kill --client 10.0.0.0/8", "y\n", exitOK, "closed 5 connections\n", "close 5 connections? [y/N] ", admin.CloseConnections{ConnectionFilter: client, By: "alice"}},
-		{"the subcommand", "connections close --client 10.0.0.0/8", "y\n", exitOK, "closed 5 connections\n", "close 5", admin.CloseConnections{ConnectionFilter: client, By: "alice"}},
-		{"the subcommand without a filter", "connections close --yes", "", exitUsage, "", "--all", admin.CloseConnections{}},
-		{"no", "conns --kill --client 10.0.0.0/8", "n\n", exitFailure, "", "nothing was closed", admin.CloseConnections{}},
-		{"no answer", "conns --kill --client 10.0.0.0/8", "", exitFailure, "", "nothing was closed", admin.CloseConnections{}},
-		{"without a question", "conns --kill --yes a b", "", exitOK, "closed 5", "", admin.CloseConnections{ConnectionFilter: admin.ConnectionFilter{IDs: []string{"a", "b"}}, By: "alice"}},
-		{"all", "conns --kill --yes --all", "", exitOK, "closed 5", "", admin.CloseConnections{All: true, By: "alice"}},
-		{"by age", "conns --kill --yes --older-than 90s -o json", "", exitOK, `"closed": 5`, "", admin.CloseConnections{ConnectionFilter: admin.ConnectionFilter{MinAge: 90}, By: "alice"}},
-		{"all by accident", "conns --kill --yes", "", exitUsage, "", "--all", admin.CloseConnections{}},
-		{"no limit", "conns --limit 0", "", exitFailure, "", "--limit must be", admin.CloseConnections{}},
-		{"a negative age", "conns --older-than -1s", "", exitUsage, "", "--older-than", admin.CloseConnections{}},
-		{"no network", "conns --client 10.0.0.0/40", "", exitFailure, "", "10.0.0.0/40", admin.CloseConnections{}},
+		{"a list", "connections --limit 2", "", exitOK, "2 of 5; see --limit", "", admin.CloseConnections{}},
+		{"yes", "connections close --client 10.0.0.0/8", "y\n", exitOK, "closed 5 connections\n", "close 5 connections? [y/N] ", admin.CloseConnections{ConnectionFilter: client, By: "alice"}},
+		{"no", "connections close --client 10.0.0.0/8", "n\n", exitFailure, "", "nothing was closed", admin.CloseConnections{}},
+		{"no answer", "connections close --client 10.0.0.0/8", "", exitFailure, "", "nothing was closed", admin.CloseConnections{}},
+		{"without a question", "connections close --yes a b", "", exitOK, "closed 5", "", admin.CloseConnections{ConnectionFilter: admin.ConnectionFilter{IDs: []string{"a", "b"}}, By: "alice"}},
+		{"all", "connections close --yes --all", "", exitOK, "closed 5", "", admin.CloseConnections{All: true, By: "alice"}},
+		{"by age", "connections close --yes --older-than 90s -o json", "", exitOK, `"closed": 5`, "", admin.CloseConnections{ConnectionFilter: admin.ConnectionFilter{MinAge: 90}, By: "alice"}},
+		{"all by accident", "connections close --yes", "", exitUsage, "", "--all", admin.CloseConnections{}},
+		{"no limit", "connections --limit 0", "", exitFailure, "", "--limit must be", admin.CloseConnections{}},
+		{"a negative age", "connections --older-than -1s", "", exitUsage, "", "--older-than", admin.CloseConnections{}},
+		{"no network", "connections --client 10.0.0.0/40", "", exitFailure, "", "10.0.0.0/40", admin.CloseConnections{}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			answer(t, tt.answer)
 			var got admin.CloseConnections
 			address := serveOptions(t, admin.Options{Weir: fixedState{}, Live: admin.Live{
-				Connections: func(_ admin.ConnectionFilter, _ bool, limit int) ([]admin.Connection, int, error) {
-					return make([]admin.Connection, min(limit, 5)), 5, nil
+				ConnectionsByNode: func(_ context.Context, q admin.ConnectionQuery) (admin.ConnectionReport, error) {
+					return admin.ConnectionReport{
+						Connections: make([]admin.Connection, min(q.Limit, 5)), Nodes: nodeCounts{{Self: true, Count: 5}},
+					}, nil
 				},
 				CloseConnections: func(c admin.CloseConnections) (int, error) {
 					got = c

@@ -61,12 +61,12 @@ it.
 		}
 		return nil
 	}
-	cmd.AddCommand(newDemoServer(false))
+	cmd.AddCommand(newDemoServer())
 	return cmd
 }
 
-// newDemoServer returns the command that runs a sample server. echo is the default of --echo.
-func newDemoServer(echo bool) *cobra.Command {
+// newDemoServer returns the command that runs a sample server.
+func newDemoServer() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "server NAME [ADDRESS]",
 		Short: "Run a sample server",
@@ -75,7 +75,7 @@ host in ADDRESS, it listens on 127.0.0.1. Without ADDRESS, it selects a free por
 		Example: "  weir demo server blue :3000",
 		Args:    argCount(1, 2),
 	}
-	cmd.Flags().BoolVar(&echo, "echo", echo, "echo lines over TCP instead of serving HTTP")
+	echo := cmd.Flags().Bool("echo", false, "echo lines over TCP instead of serving HTTP")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		ctx, stop := untilSignal()
 		defer stop()
@@ -83,7 +83,7 @@ host in ADDRESS, it listens on 127.0.0.1. Without ADDRESS, it selects a free por
 		if strings.HasPrefix(address, ":") {
 			address = "127.0.0.1" + address
 		}
-		return demo.RunServer(ctx, args[0], address, echo, cmd.OutOrStdout())
+		return demo.RunServer(ctx, args[0], address, *echo, cmd.OutOrStdout())
 	}
 	return cmd
 }

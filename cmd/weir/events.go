@@ -152,5 +152,5 @@ func standbyNote(members []admin.Member) string {
 func addHistoryFlags(cmd *cobra.Command, f *admin.HistoryFilter) {
 	cmd.Flags().StringVar(&f.Service, "service", "", "only this service")
 	cmd.Flags().StringVar(&f.Protocol, "protocol", "", "only this protocol: tcp, udp or http")
-	cmd.Flags().StringVar(&f.Backend, "backend", "", "only the server with this `address` or name")
+	cmd.Flags().StringVar(&f.Backend, "server", "", "only the server with this `address` or name")
 }

@@ -39,13 +39,13 @@ func TestKeys(t *testing.T) {
 		stderr     string // a part of it
 		want       []admin.KeyChange
 	}{
-		{"show", "keys", exitOK, "FINGERPRINT  USE\n8f14         encrypts and decrypts\nc9f0         decrypts\nacked 2/2\n", "", nil},
-		{"install", "keys install " + one, exitOK, "installed c9f0 (acked 1/2, not yet by lb-2)\n", "", install},
-		{"use", "keys use c9f0", exitOK, "using c9f0 (acked 1/2, not yet by lb-2)\n", "", []admin.KeyChange{{Do: "use", Fingerprint: "c9f0"}}},
-		{"remove", "keys remove c9f0", exitOK, "removed c9f0 (acked 1/2, not yet by lb-2)\n", "", []admin.KeyChange{{Do: "remove", Fingerprint: "c9f0"}}},
-		{"remove what is used", "keys remove 8f14", exitFailure, "", "not possible: key 8f14 encrypts", []admin.KeyChange{{Do: "remove", Fingerprint: "8f14"}}},
-		{"install several", "keys install " + two, exitFailure, "", "contains more than one key", nil},
-		{"install what is none", "keys install " + bad, exitFailure, "", bad + ":1:5: not base64 (make a key with: openssl rand -base64 32)", nil},
+		{"show", "cluster keys", exitOK, "FINGERPRINT  USE\n8f14         encrypts and decrypts\nc9f0         decrypts\nacked 2/2\n", "", nil},
+		{"install", "cluster keys install " + one, exitOK, "installed c9f0 (acked 1/2, not yet by lb-2)\n", "", install},
+		{"use", "cluster keys use c9f0", exitOK, "using c9f0 (acked 1/2, not yet by lb-2)\n", "", []admin.KeyChange{{Do: "use", Fingerprint: "c9f0"}}},
+		{"remove", "cluster keys remove c9f0", exitOK, "removed c9f0 (acked 1/2, not yet by lb-2)\n", "", []admin.KeyChange{{Do: "remove", Fingerprint: "c9f0"}}},
+		{"remove what is used", "cluster keys remove 8f14", exitFailure, "", "not possible: key 8f14 encrypts", []admin.KeyChange{{Do: "remove", Fingerprint: "8f14"}}},
+		{"install several", "cluster keys install " + two, exitFailure, "", "contains more than one key", nil},
+		{"install what is none", "cluster keys install " + bad, exitFailure, "", bad + ":1:5: not base64 (make a key with: openssl rand -base64 32)", nil},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -77,7 +77,7 @@ func TestKeys(t *testing.T) {
 		}
 	})
 	t.Run("as JSON", func(t *testing.T) {
-		if _, stdout, _ := weir("keys", "install", one, "--admin", address, "-o", "json"); !strings.Contains(stdout, `"changed": "c9f0"`) {
+		if _, stdout, _ := weir("cluster", "keys", "install", one, "--admin", address, "-o", "json"); !strings.Contains(stdout, `"changed": "c9f0"`) {
 			t.Error(stdout)
 		}
 	})

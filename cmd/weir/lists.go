@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"reflect"
@@ -216,7 +215,10 @@ cluster, run the command on every node.`,
 	}
 	addTargetFlags(confirm)
 	confirm.RunE = func(cmd *cobra.Command, args []string) error {
-		removed, err := confirmDiscovery(cmd, args[0])
+		removed, err := fetch(cmd, func(c *admin.Client, ctx context.Context) (int, error) {
+			return c.ConfirmSources(ctx,
+				admin.ConfirmSources{Service: args[0], Protocol: flagValue(cmd, "protocol"), By: operator()})
+		})
 		if err != nil {
 			return err
 		}
@@ -240,32 +242,5 @@ the source as unconfirmed. That ends when the source lists a healthy server, or 
 	}, "service", "protocol")
 	return newView(cmd, func(ctx context.Context, c *admin.Client) (sourceList, error) {
 		return c.Sources(ctx, flagValue(cmd, "service"), flagValue(cmd, "protocol"))
-	})
-}
-
-// newSources returns the earlier form of "weir discovery", which has --confirm instead of a subcommand.
-func newSources() *cobra.Command {
-	cmd := newSourceList()
-	confirm := cmd.Flags().Bool("confirm", false, `same as "weir discovery confirm"`)
-	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error {
-		if !*confirm {
-			return nil
-		}
-		if !cmd.Flags().Changed("service") {
-			return usage(cmd, errors.New("--confirm needs --service"))
-		}
-		removed, err := confirmDiscovery(cmd, flagValue(cmd, "service"))
-		if err == nil {
-			fmt.Fprintf(cmd.ErrOrStderr(), "servers removed: %d\n", removed)
-		}
-		return err
-	}
-	return cmd
-}
-
-func confirmDiscovery(cmd *cobra.Command, service string) (removed int, err error) {
-	return fetch(cmd, func(c *admin.Client, ctx context.Context) (int, error) {
-		return c.ConfirmSources(ctx,
-			admin.ConfirmSources{Service: service, Protocol: flagValue(cmd, "protocol"), By: operator()})
 	})
 }

@@ -122,15 +122,6 @@ Exit codes: 0 success, 1 failure, 2 usage error, 3 the admin endpoint is unreach
 		withTargetFlags(newRelease(), 0), withTargetFlags(newWeight(), 1), withTargetFlags(newPrimary(), 0),
 		newCluster(), newUpgrade(), newLogLevel())
 	root.AddCommand(newBuild(), newVersion(), newMan(), newChartSecret())
-	root.AddCommand(
-		alias("apply", newApply()), alias("rollback", newRollback()), alias("import", newMigrateTraefik()),
-		alias("backends", newServers()), alias("orders", newOverrides()), alias("demo-backend", newDemoServer(true)),
-		alias("members", newNodes()), alias("move", newMove()), alias("keys", newKeys()),
-		alias("conns", newConns()), alias("sources", newSources()),
-		alias("routes", newParent(&cobra.Command{Short: "Test HTTP routing"}, newRoutersTest())))
-	nodes := alias("nodes", inspection(newNodes()))
-	nodes.Aliases = []string{"node", "vip", "vips"}
-	root.AddCommand(nodes)
 	return root
 }
 
@@ -154,15 +145,6 @@ func inspections() []*cobra.Command {
 	return all
 }
 
-// alias turns a command into a hidden one with an earlier name, which scripts may still use.
-func alias(name string, cmd *cobra.Command) *cobra.Command {
-	_, args, _ := strings.Cut(cmd.Use, " ")
-	cmd.Use, cmd.Hidden = strings.TrimSpace(name+" "+args), true
-	return cmd
-}
-
-func isAlias(cmd *cobra.Command) bool { return cmd.Hidden }
-
 // normalizeFlag maps other names of flags to the current ones.
 func normalizeFlag(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 	switch {
@@ -170,8 +152,6 @@ func normalizeFlag(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 		return "config"
 	case name == "admin.address":
 		return "admin"
-	case name == "backend":
-		return "server"
 	}
 	return pflag.NormalizedName(name)
 }
@@ -214,7 +194,7 @@ func noArgs(cmd *cobra.Command, args []string) error {
 	cmd.SuggestionsMinimumDistance = 2
 	similar := cmd.SuggestionsFor(args[0])
 	for _, parent := range cmd.Commands() {
-		if sub, _, _ := parent.Find(args[:1]); sub != parent && !parent.Hidden {
+		if sub, _, _ := parent.Find(args[:1]); sub != parent {
 			similar = append(similar, parent.Name()+" "+sub.Name())
 		}
 	}

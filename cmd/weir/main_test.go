@@ -125,19 +125,19 @@ func TestCommandLinesAndExitCodes(t *testing.T) {
 		{"wrong output", []string{"status", "-o", "xml"}, exitUsage, "", "use text or json"},
 		{"wrong admin address", []string{"status", "--admin", "ftp://x"}, exitUsage, "", "ftp://x"},
 		{"status without a server", []string{"status", "--admin", unreachable}, exitUnreachable, "", "--admin"},
-		{"sources without a server", []string{"sources", "--admin", unreachable}, exitUnreachable, "", "--admin"},
-		{"flag without its argument", []string{"sources", "--admin", unreachable, "--protocol"}, exitUsage, "", "flag needs an argument"},
-		{"help of a command", []string{"sources", "--help"}, exitOK, "--service", ""},
-		{"members without a server", []string{"members", "--admin", unreachable}, exitUnreachable, "", "--admin"},
+		{"discovery without a server", []string{"discovery", "--admin", unreachable}, exitUnreachable, "", "--admin"},
+		{"flag without its argument", []string{"discovery", "--admin", unreachable, "--protocol"}, exitUsage, "", "flag needs an argument"},
+		{"help of a command", []string{"discovery", "--help"}, exitOK, "--service", ""},
+		{"nodes without a server", []string{"cluster", "nodes", "--admin", unreachable}, exitUnreachable, "", "--admin"},
 		{"drain without a server", []string{"drain", "orders", "--admin", unreachable}, exitUnreachable, "", "--admin"},
 		{"drain without arguments", []string{"drain"}, exitUsage, "", "weir drain needs SERVICE [SERVER], got 0 arguments (see weir drain --help)"},
 		{"undrain with too many arguments", []string{"undrain", "a", "b", "c"}, exitUsage, "", "got 3 arguments"},
 		{"weight without a weight", []string{"weight", "orders"}, exitUsage, "", "weir weight needs SERVICE [SERVER] WEIGHT|default, got 1 argument "},
 		{"invalid weight", []string{"weight", "orders", "10.0.0.1:1", "--admin", unreachable}, exitUsage, "", `weight "10.0.0.1:1" must be a number from 0, a percentage, or "default"`},
 		{"negative weight", []string{"weight", "--admin", unreachable, "--", "orders", "-1"}, exitUsage, "", `weight "-1"`},
-		{"unknown subcommand of keys", []string{"keys", "instal", "--admin", unreachable}, exitUsage, "", "did you mean install?"},
-		{"keys install without a file", []string{"keys", "install", "--admin", unreachable}, exitUsage, "", "weir keys install needs FILE|-, got 0 arguments"},
-		{"keys install with a missing file", []string{"keys", "install", "/nowhere.key", "--admin", unreachable}, exitFailure, "", "/nowhere.key: no such file"},
+		{"unknown subcommand of keys", []string{"cluster", "keys", "instal", "--admin", unreachable}, exitUsage, "", "did you mean install?"},
+		{"keys install without a file", []string{"cluster", "keys", "install", "--admin", unreachable}, exitUsage, "", "weir cluster keys install needs FILE|-, got 0 arguments"},
+		{"keys install with a missing file", []string{"cluster", "keys", "install", "/nowhere.key", "--admin", unreachable}, exitFailure, "", "/nowhere.key: no such file"},
 		{"reload without a server", []string{"reload", "--admin", unreachable}, exitUnreachable, "", unreachable},
 		{"check", []string{"check", "-c", ok}, exitOK, "ok: 1 entrypoint, 1 router, 1 service", ""},
 		{"check reports the first error", []string{"check", "-c", wrong}, exitFailure, "", "adress"},
@@ -237,7 +237,7 @@ func TestCommands(t *testing.T) {
 			"health", "hold", "log-level", "middlewares", "migrate", "overrides", "primary", "proxy", "release", "reload", "routers", "run",
 			"servers", "services", "status", "top", "trust", "undrain", "upgrade", "version", "weight",
 		},
-		true: {"apply", "backends", "chart-secret", "conns", "demo-backend", "import", "keys", "man", "members", "move", "nodes", "orders", "rollback", "routes", "sources"},
+		true: {"chart-secret", "man"},
 	}
 	if diff := cmp.Diff(want, names); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
@@ -246,7 +246,7 @@ func TestCommands(t *testing.T) {
 
 // TestEveryCommandHasJSON exempts only the commands that print help, a guide or a man page.
 func TestEveryCommandHasJSON(t *testing.T) {
-	exempt := []string{"weir", "config", "cluster", "migrate", "routes", "demo", "server", "demo-backend", "man"}
+	exempt := []string{"weir", "config", "cluster", "migrate", "demo", "server", "man"}
 	for commands := []*cobra.Command{newRoot()}; len(commands) > 0; commands = append(commands[1:], commands[0].Commands()...) {
 		if c := commands[0]; !slices.Contains(exempt, c.Name()) && (c.Flag("output") == nil || c.Flag("json") == nil) {
 			t.Errorf("%s lacks -o or --json", c.CommandPath())

@@ -258,7 +258,7 @@ func newOverrides() *cobra.Command {
 				list = append(list, o)
 			}
 		}
-		if err != nil || (isAlias(cmd) && wantsJSON(cmd)) { // scripts expect only drains and weights from "weir orders"
+		if err != nil {
 			return list, err
 		}
 		holds, err := c.Holds(ctx)

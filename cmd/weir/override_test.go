@@ -83,12 +83,12 @@ func TestOrdersRefused(t *testing.T) {
 	}
 	alone := serveAdmin(t, admin.State{})
 	for line, want := range map[string]string{
-		"undrain orders":   "overrides are not available",
-		"orders":           "overrides are not available",
-		"members":          "weir is not in a cluster: set cluster in the configuration",
-		"keys":             "not in a cluster",
-		"keys use c9f0":    "not in a cluster",
-		"keys remove c9f0": "not in a cluster",
+		"undrain orders":           "overrides are not available",
+		"overrides":                "overrides are not available",
+		"cluster nodes":            "weir is not in a cluster: set cluster in the configuration",
+		"cluster keys":             "not in a cluster",
+		"cluster keys use c9f0":    "not in a cluster",
+		"cluster keys remove c9f0": "not in a cluster",
 	} {
 		if code, _, stderr := weir(append(strings.Fields(line), "--admin", alone)...); code != exitFailure || !strings.Contains(stderr, want) {
 			t.Errorf("%s: exit code %d, says %q", line, code, stderr)
@@ -115,18 +115,18 @@ func TestStandingOrdersAndMembers(t *testing.T) {
 		return []admin.StandingOrder{{Service: "orders", Protocol: "tcp", Drained: true, By: "alice", Node: "lb-1", Since: now.Add(-100 * time.Hour)}}
 	}})
 	for command, want := range map[string][]string{
-		"members": {"lb-1 10.0.0.11:7946 alive 5f2e 7 - - 1.2.3 self", "lb-2 10.0.0.12:7946 alive 77d1 6"},
-		"orders":  {"orders tcp all drained alice lb-1 100h"},
-		"status":  {"cluster as : 2 alive, not settled yet", "other configuration lb-2"},
+		"cluster nodes": {"lb-1 10.0.0.11:7946 alive 5f2e 7 - - 1.2.3 self", "lb-2 10.0.0.12:7946 alive 77d1 6"},
+		"overrides":     {"orders tcp all drained alice lb-1 100h"},
+		"status":        {"cluster as : 2 alive, not settled yet", "other configuration lb-2"},
 	} {
-		code, stdout, stderr := weir(command, "--admin", address)
+		code, stdout, stderr := weir(append(strings.Fields(command), "--admin", address)...)
 		text := strings.Join(strings.Fields(stdout), " ")
 		for _, w := range want {
 			if code != exitOK || !strings.Contains(text, w) {
 				t.Errorf("%s: exit code %d, no %q in\n%s%s", command, code, w, stdout, stderr)
 			}
 		}
-		if code, stdout, _ := weir(command, "--admin", address, "-o", "json"); code != exitOK || !json.Valid([]byte(stdout)) {
+		if code, stdout, _ := weir(append(strings.Fields(command), "--admin", address, "-o", "json")...); code != exitOK || !json.Valid([]byte(stdout)) {
 			t.Errorf("%s as JSON: exit code %d\n%s", command, code, stdout)
 		}
 	}

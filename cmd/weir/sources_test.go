@@ -82,7 +82,7 @@ func TestSources(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			args := append([]string{"sources", "--admin", address}, tt.args...)
+			args := append([]string{"discovery", "--admin", address}, tt.args...)
 			code, stdout, stderr := weir(append(args, "-o", "json")...)
 			var list []admin.Source
 			if err := json.Unmarshal([]byte(stdout), &list); err != nil || code != exitOK {
@@ -101,7 +101,7 @@ func TestSources(t *testing.T) {
 		})
 	}
 	t.Run("table", func(t *testing.T) {
-		_, stdout, _ := weir("sources", "--admin", address, "--service", "orders")
+		_, stdout, _ := weir("discovery", "--admin", address, "--service", "orders")
 		_, row, _ := strings.Cut(strings.TrimSuffix(stdout, "\n"), "\n")
 		got := regexp.MustCompile(" {2,}").Split(row, -1)
 		want := []string{

@@ -68,7 +68,7 @@ http:
 		{"drain 127.0.0.1:1", exitOK, "of blog (acked 1/1) drained 127.0.0.1:1 of shop", ""},
 		{"overrides --service blog", exitOK, "blog http 127.0.0.1:1 drained", "shop"},
 		{"events --server 127.0.0.1:1 --service blog", exitOK, "order blog 127.0.0.1:1", "shop"},
-		{"events --backend 127.0.0.1:2", exitOK, "EVENT", "127.0.0.1:1"},
+		{"events --server 127.0.0.1:2", exitOK, "EVENT", "127.0.0.1:1"},
 		{"undrain 127.0.0.1:1", exitOK, "of blog (acked 1/1) undrained 127.0.0.1:1 of shop", ""},
 		{"undrain 127.0.0.1:2", exitOK, "127.0.0.1:2 of shop was not drained (acked 1/1)", "undrained"},
 		{"weight blog default", exitOK, "service blog had no weight override", "restored"},
@@ -79,8 +79,6 @@ http:
 		{"hold shop --for 1m", exitOK, "holding shop for up to 1m0s", ""},
 		{"overrides", exitOK, "shop http all held", "drained"},
 		{"overrides -o json", exitOK, `"until"`, ""},
-		{"orders", exitOK, "shop http all held", ""},
-		{"orders -o json", exitOK, "[]", "shop"},
 		{"release shop -o json", exitOK, `"service": "shop"`, ""},
 		{"reload -o json", exitOK, `"generation": 2`, ""},
 		{"servers --server 127.0.0.1:2", exitOK, "shop http 127.0.0.1:2", "127.0.0.1:1"},
@@ -101,9 +99,7 @@ http:
 		{"services --protocol quic", exitFailure, `unknown protocol "quic"`, ""},
 		{"drain shpo", exitFailure, `did you mean "shop"?`, ""},
 		{"hold blgo", exitFailure, `did you mean "blog"?`, ""},
-		{"backends --service shpo", exitFailure, `did you mean "shop"?`, ""},
-		{"sources --service shpo", exitFailure, `did you mean "shop"?`, ""},
-		{"conns --service shpo", exitFailure, `did you mean "shop"?`, ""},
+		{"discovery --service shpo", exitFailure, `did you mean "shop"?`, ""},
 	} {
 		code, stdout, stderr := weir(append(strings.Fields(tt.line), "--admin", w.Admin)...)
 		words := strings.Join(strings.Fields(stdout+stderr), " ")

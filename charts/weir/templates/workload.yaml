@@ -31,7 +31,7 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           env:
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
-            # for commands in the pod, such as weir members
+            # for commands in the pod, such as weir cluster nodes
             - { name: WEIR_TOKEN, valueFrom: { secretKeyRef: { name: {{ include "weir.name" . }}, key: operator } } }
           ports:
             {{- range $name, $p := .Values.ports }}

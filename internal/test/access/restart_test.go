@@ -71,15 +71,15 @@ func protectedRouter(users string) string {
 		"  middlewares: { login: { basicAuth: { " + users + " } } }\n"
 }
 
-// applyLogin starts weir with an open route, and adds a login by weir apply. It runs before, just ahead of that command.
+// applyLogin starts weir with an open route, and adds a login by weir config apply. It runs before, just ahead of that command.
 func (i *installation) applyLogin(before func()) (p *weirtest.Process, output string, err error) {
 	writeFile(i.t, i.path("weir.yaml"), i.config(openRouter))
 	writeFile(i.t, i.path("users"), userLine("alice"))
 	writeFile(i.t, i.path("closed.yaml"), i.config(protectedRouter("usersFile: "+i.path("users"))))
 	p = i.start()
 	before()
-	output, err = i.weir("apply", i.path("closed.yaml"), "--trial", "0s", "--admin", i.admin)
-	i.expectLogin("after weir apply")
+	output, err = i.weir("config", "apply", i.path("closed.yaml"), "--trial", "0s", "--admin", i.admin)
+	i.expectLogin("after weir config apply")
 	return p, output, err
 }
 
@@ -161,7 +161,7 @@ func TestProxyKeepsAnAppliedLogin(t *testing.T) {
 	p := start()
 	writeFile(t, i.path("users"), userLine("alice"))
 	writeFile(t, i.path("closed.yaml"), i.config(protectedRouter("usersFile: "+i.path("users"))))
-	if output, err := i.weir("apply", i.path("closed.yaml"), "--trial", "0s", "--yes", "--admin", i.admin); err != nil {
+	if output, err := i.weir("config", "apply", i.path("closed.yaml"), "--trial", "0s", "--yes", "--admin", i.admin); err != nil {
 		t.Fatal(output)
 	}
 	p.Stop()
@@ -178,7 +178,7 @@ func TestApplyReportsThatItCannotSave(t *testing.T) {
 		}
 	})
 	if err == nil || !strings.Contains(output, "a restart would return to the files") {
-		t.Errorf("weir apply ends with %v:\n%s", err, output)
+		t.Errorf("weir config apply ends with %v:\n%s", err, output)
 	}
 	if output, err := i.weir("upgrade", "--admin", i.admin); err == nil || !strings.Contains(output, "would return to the configuration files") {
 		t.Errorf("weir upgrade ends with %v:\n%s", err, output)

@@ -30,8 +30,8 @@ func splitDuringTrial(c *testCluster) {
 	heal()
 	c.awaitMembers(c.nodes...)
 	weirtest.Await(c.t, soon, func() string {
-		if text := c.weir(left[0], "members"); strings.Contains(text, "config differs") {
-			return "weir members shows a difference:\n" + text
+		if text := c.weir(left[0], "cluster", "nodes"); strings.Contains(text, "config differs") {
+			return "weir cluster nodes shows a difference:\n" + text
 		}
 		return ""
 	})
@@ -60,7 +60,7 @@ func killedDuringTrial(c *testCluster) {
 	c.checkBalancing(c.nodes, allBut(2)...)
 }
 
-// applying is a "weir apply" under way.
+// applying is a "weir config apply" under way.
 type applying struct {
 	c       *testCluster
 	process *os.Process
@@ -72,7 +72,7 @@ type applied struct {
 	text string
 }
 
-// startApply runs "weir apply" at a node, with a configuration that sends no clients to a backend. It returns when the node has it.
+// startApply runs "weir config apply" at a node, with a configuration that sends no clients to a backend. It returns when the node has it.
 func (c *testCluster) startApply(at *balancer, without int, trial time.Duration) applying {
 	c.t.Helper()
 	return c.startApplyFor(at, at, without, trial)
@@ -89,7 +89,7 @@ func (c *testCluster) startApplyFor(at, trialNode *balancer, without int, trial 
 	}
 	before := trialNode.Generation()
 	var out strings.Builder
-	cmd := at.host.Command(weirtest.Binary(c.t), "apply", "--trial", trial.String(), "--admin", at.Admin, file)
+	cmd := at.host.Command(weirtest.Binary(c.t), "config", "apply", "--trial", trial.String(), "--admin", at.Admin, file)
 	cmd.Stdout, cmd.Stderr = &out, &out
 	if err := cmd.Start(); err != nil {
 		c.t.Fatal(err)
@@ -109,7 +109,7 @@ func (a applying) check(code int, missing []*balancer) {
 	a.c.t.Helper()
 	got := <-a.result
 	if got.code != code {
-		a.c.t.Errorf("weir apply exits with %d, not %d:\n%s", got.code, code, got.text)
+		a.c.t.Errorf("weir config apply exits with %d, not %d:\n%s", got.code, code, got.text)
 	}
 	for _, b := range a.c.nodes {
 		named, want := strings.Contains(got.text, "failed on node "+b.name), false
@@ -117,7 +117,7 @@ func (a applying) check(code int, missing []*balancer) {
 			want = want || m == b
 		}
 		if named != want {
-			a.c.t.Errorf("weir apply names %s: %v, want %v\n%s", b.name, named, want, got.text)
+			a.c.t.Errorf("weir config apply names %s: %v, want %v\n%s", b.name, named, want, got.text)
 		}
 	}
 }

@@ -80,7 +80,7 @@ func move(a *action) {
 	to := pick(a, slices.DeleteFunc(slices.Clone(a.nodes), func(n *node) bool { return n == a.owner }))
 	a.allowMove()
 	moving := a.open(window{kind: moveWindow})
-	a.must(a.admin.run("move", a.site.address.String(), to.name))
+	a.must(a.admin.run("cluster", "move", a.site.address.String(), to.name))
 	a.expire(healTime, moving)
 	end := time.Now().Add(time.Second)
 	if a.has(nodeFault) { // the fault may move the address on
@@ -115,7 +115,7 @@ func reload(a *action) {
 func (a *action) apply() bool {
 	version := a.nextVersion()
 	a.versions = append(a.versions, version)
-	ok := a.must(a.admin.run("apply", "--trial", "2s", a.admin.write("apply.json", a.config(a.admin, version))))
+	ok := a.must(a.admin.run("config", "apply", "--trial", "2s", a.admin.write("apply.json", a.config(a.admin, version))))
 	if ok {
 		a.versions = []int{version}
 	}
@@ -129,7 +129,7 @@ func applyAndRollBack(a *action) {
 		return
 	}
 	a.versions = append(a.versions, before...)
-	if a.must(a.admin.run("rollback")) {
+	if a.must(a.admin.run("config", "rollback")) {
 		a.versions = before
 	}
 }
@@ -141,11 +141,11 @@ func applyBroken(a *action) {
 	section(config, "tcp", "services", "closed", "loadBalancer")["servers"] = []object{{"address": netip.AddrPortFrom(a.app.servers[0].addr.Addr(), 1)}}
 	a.changeFailed = true
 	outage := a.open(window{kind: outageWindow, service: a.app})
-	if a.admin.run("apply", "--yes", "--trial", "4s", a.admin.write("apply.json", config)) == nil {
+	if a.admin.run("config", "apply", "--yes", "--trial", "4s", a.admin.write("apply.json", config)) == nil {
 		if !a.disturbed() { // a stall can leave the trial without requests
 			a.violate(liveness, "a broken configuration has passed its trial")
 		}
-		a.insist(func() error { return a.admin.run("rollback") })
+		a.insist(func() error { return a.admin.run("config", "rollback") })
 	}
 	a.expire(0, outage)
 }

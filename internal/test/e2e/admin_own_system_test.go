@@ -97,7 +97,7 @@ func TestAdminPermissionsOfLocalUsers(t *testing.T) {
 			t.Errorf("reload as user %d: %v\n%s", uid, err, out)
 		}
 	}
-	for _, args := range [][]string{{"rollback"}, {"upgrade"}, {"keys", "use", "8f14e45fceea"}} {
+	for _, args := range [][]string{{"config", "rollback"}, {"upgrade"}, {"cluster", "keys", "use", "8f14e45fceea"}} {
 		if out, err := run(as(other, false, args...)); err == nil || !strings.Contains(out, "as root or as weir's user") {
 			t.Errorf("%s as another user: %v\n%s", args, err, out)
 		}

@@ -32,22 +32,22 @@ func TestApplyAndRollback(t *testing.T) {
 			t.Errorf("answer %q, want %q", got, want)
 		}
 	}
-	run(0, "+ backend first@"+two.Addr, "apply", "--dry-run", file)
+	run(0, "+ backend first@"+two.Addr, "config", "apply", "--dry-run", file)
 	answer("one")
-	run(0, "is active, generation 2", "apply", "--trial", "200ms", file)
+	run(0, "is active, generation 2", "config", "apply", "--trial", "200ms", file)
 	answer("two")
 	run(0, "files", "status")
 	run(1, "weir reload --yes", "reload")
-	run(0, "generation 4", "rollback")
+	run(0, "generation 4", "config", "rollback")
 	answer("one")
 	run(0, "rolled back", "config", "history")
-	run(1, "no configuration 9", "rollback", "9")
-	run(2, "not the number", "rollback", "x")
+	run(1, "no configuration 9", "config", "rollback", "9")
+	run(2, "not the number", "config", "rollback", "x")
 	if err := os.WriteFile(file, []byte("log: { level: info }\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	run(1, "confirm with weir config apply --yes", "apply", "--trial", "0", file)
+	run(1, "confirm with weir config apply --yes", "config", "apply", "--trial", "0", file)
 	answer("one")
-	run(1, "no such file", "apply", file+".missing")
-	run(2, "", "apply")
+	run(1, "no such file", "config", "apply", file+".missing")
+	run(2, "", "config", "apply")
 }

@@ -73,7 +73,7 @@ func TestCanarySucceeds(t *testing.T) {
 			t.Errorf("the command does not say %q:\n%s", want, r.stderr)
 		}
 	}
-	if got := weir(t, "orders", "--admin", w.Admin); !strings.Contains(got.stdout, "weight 100%") {
+	if got := weir(t, "overrides", "--admin", w.Admin); !strings.Contains(got.stdout, "weight 100%") {
 		t.Errorf("orders:\n%s", got.stdout)
 	}
 }
@@ -95,7 +95,7 @@ func TestCanaryIsRolledBack(t *testing.T) {
 	if r.code != 1 || !strings.Contains(r.stderr, "canary rolled back: "+next) || !strings.Contains(r.stderr, "errors<5% does not hold: it is ") {
 		t.Errorf("exit code %d: %s%s", r.code, r.stdout, r.stderr)
 	}
-	if got := weir(t, "orders", "--admin", w.Admin); strings.Contains(got.stdout, next) {
+	if got := weir(t, "overrides", "--admin", w.Admin); strings.Contains(got.stdout, next) {
 		t.Errorf("orders:\n%s", got.stdout)
 	}
 	weirtest.Eventually(t, soon, func() bool { // after requests that were under way
@@ -130,7 +130,7 @@ http:
 	if r.code != 0 || !strings.Contains(r.stderr, " canary done: v2 has 100% of the traffic") {
 		t.Errorf("exit code %d: %s%s", r.code, r.stdout, r.stderr)
 	}
-	if got := fields(weir(t, "orders", "--admin", w.Admin).stdout); len(got) != 2 || !slices.Equal(got[1][:4], []string{"shop", "http", "v2", "weight 100%"}) {
+	if got := fields(weir(t, "overrides", "--admin", w.Admin).stdout); len(got) != 2 || !slices.Equal(got[1][:4], []string{"shop", "http", "v2", "weight 100%"}) {
 		t.Errorf("orders: %q", got)
 	}
 	if r := weir(t, "weight", "shop", "v2", "default", "--admin", w.Admin); r.code != 0 {
@@ -157,7 +157,7 @@ func TestCanaryYieldsToOrders(t *testing.T) {
 		ended <- weir(t, "weight", "web", next, "100%", "--step", "1%", "--every", "1m", "--admin", w.Admin)
 	}()
 	weirtest.Eventually(t, soon, func() bool {
-		return strings.Contains(weir(t, "orders", "--admin", w.Admin).stdout, "weight 1%")
+		return strings.Contains(weir(t, "overrides", "--admin", w.Admin).stdout, "weight 1%")
 	}, "the canary has begun")
 	if r := weir(t, "weight", "web", next, "7", "--admin", w.Admin); r.code != 0 {
 		t.Fatal(r.stderr)
@@ -165,7 +165,7 @@ func TestCanaryYieldsToOrders(t *testing.T) {
 	if r := <-ended; r.code != 0 || !strings.Contains(r.stderr, "another command has changed the weight") {
 		t.Errorf("exit code %d: %s", r.code, r.stderr)
 	}
-	if got := weir(t, "orders", "--admin", w.Admin); !strings.Contains(got.stdout, "weight 7") {
+	if got := weir(t, "overrides", "--admin", w.Admin); !strings.Contains(got.stdout, "weight 7") {
 		t.Errorf("orders:\n%s", got.stdout)
 	}
 }

@@ -195,7 +195,7 @@ tcp:
 	})
 	t.Run("backends", func(t *testing.T) {
 		rows := map[string][]string{}
-		for _, row := range fields(weir(t, "backends", "--admin", w.Admin).stdout) {
+		for _, row := range fields(weir(t, "servers", "--admin", w.Admin).stdout) {
 			rows[row[2]] = row
 		}
 		if got := rows["BACKEND"]; strings.Join(got, ",") != "SERVICE,PROTOCOL,BACKEND,STATE,WEIGHT,ACTIVE,CONNECTIONS,FAILURES,IN,OUT,LAST CHECK,FOR,DOWNTIME,PEAK" {
@@ -209,17 +209,17 @@ tcp:
 		}
 	})
 	t.Run("backends as JSON", func(t *testing.T) {
-		r := weir(t, "backends", "--admin", w.Admin, "--service", "echo", "-o", "json")
+		r := weir(t, "servers", "--admin", w.Admin, "--service", "echo", "-o", "json")
 		var list []backend
 		if err := json.Unmarshal([]byte(r.stdout), &list); err != nil || len(list) != 2 || list[0].Service != "echo" {
 			t.Errorf("%v: %s", err, r.stdout)
 		}
 	})
 	t.Run("no discovery", func(t *testing.T) {
-		if r := weir(t, "sources", "--admin", w.Admin); r.code != 0 || len(fields(r.stdout)) != 1 {
+		if r := weir(t, "discovery", "--admin", w.Admin); r.code != 0 || len(fields(r.stdout)) != 1 {
 			t.Errorf("exit code %d: %s%s", r.code, r.stdout, r.stderr)
 		}
-		if r := weir(t, "sources", "--admin", w.Admin, "-o", "json"); r.code != 0 || r.stdout != "[]\n" {
+		if r := weir(t, "discovery", "--admin", w.Admin, "-o", "json"); r.code != 0 || r.stdout != "[]\n" {
 			t.Errorf("as JSON: exit code %d: %s%s", r.code, r.stdout, r.stderr)
 		}
 		if r := weir(t, "status", "--admin", w.Admin); strings.Contains(r.stdout, "discovery") {
@@ -227,7 +227,7 @@ tcp:
 		}
 	})
 	t.Run("no server", func(t *testing.T) {
-		for _, command := range []string{"status", "backends", "sources"} {
+		for _, command := range []string{"status", "servers", "discovery"} {
 			r := weir(t, command, "--admin", weirtest.Refused(t))
 			if r.code != 3 || r.stdout != "" || !strings.Contains(r.stderr, "--admin") {
 				t.Errorf("%s: exit code %d: %s%s", command, r.code, r.stdout, r.stderr)

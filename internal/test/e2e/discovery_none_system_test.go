@@ -88,7 +88,7 @@ resolvers: { ours: { nameservers: [ %[2]q, %[3]q ], holdObsolete: 0s } }
 	// Whoever has really taken the service away says so.
 	update("update delete " + service)
 	unconfirmed(3, "no such name, again")
-	if r := weir(t, "sources", "--admin", w.Admin, "--service", "app", "--confirm"); r.code != 0 {
+	if r := weir(t, "discovery", "confirm", "app", "--admin", w.Admin); r.code != 0 {
 		t.Fatal(r.stderr)
 	}
 	if s := source(); s.Endpoints != 0 || s.Unconfirmed != 0 {

@@ -95,8 +95,8 @@ resolvers: { ours: { nameservers: [ %[2]q ], holdObsolete: 0s } }
 			t.Errorf("without DNS a connection goes to %q", got)
 		}
 	}
-	if out := s.command(t, "sources", "--admin", w.Admin); !strings.Contains(out.stdout, "_app._tcp.weir.test") || !strings.Contains(out.stdout, "failed") {
-		t.Errorf("weir sources says:\n%s", out.stdout)
+	if out := s.command(t, "discovery", "--admin", w.Admin); !strings.Contains(out.stdout, "_app._tcp.weir.test") || !strings.Contains(out.stdout, "failed") {
+		t.Errorf("weir discovery says:\n%s", out.stdout)
 	}
 	ns.Start()
 	weirtest.Eventually(t, soon, func() bool { return strings.Contains(w.Log(), "discovery recovered") }, "DNS is back")

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// routed is the configuration for tests of weir routes test.
+// routed is the configuration for tests of weir routers test.
 const routed = `
 entryPoints:
   web:    { address: ":8080" }
@@ -49,7 +49,7 @@ func TestRoutesTest(t *testing.T) {
 		{"no header", []string{"http://shop.test/", "--header", "nothing"}, 2, "", "Name: value"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			args := append([]string{"routes", "test", "-c", file}, tt.args...)
+			args := append([]string{"routers", "test", "-c", file}, tt.args...)
 			got := weir(t, args...)
 			if got.code != tt.code || !strings.Contains(got.stdout+got.stderr, tt.says) {
 				t.Fatalf("exit code %d, want %d: %s%s", got.code, tt.code, got.stdout, got.stderr)

@@ -188,10 +188,10 @@ func TestOffload(t *testing.T) {
 	s.awaitMetric("weir_offload_entries", 0)
 	s.run("undrain", "cache")
 	conn := s.dial("cache.test")
-	if list := s.run("conns"); !strings.Contains(list, conn.LocalAddr().String()) {
-		t.Errorf("weir conns prints:\n%s", list)
+	if list := s.run("connections"); !strings.Contains(list, conn.LocalAddr().String()) {
+		t.Errorf("weir connections prints:\n%s", list)
 	}
-	s.run("conns", "--kill", "--service", "cache", "--yes")
+	s.run("connections", "close", "--service", "cache", "--yes")
 	s.expectEnd(conn)
 
 	conn = s.dial("cache.test")
@@ -286,6 +286,6 @@ func TestPlainOffload(t *testing.T) {
 	s.run("upgrade")
 	s.awaitMetric("weir_old_processes", 0)
 	exchange("upgraded\n", "upgraded\n")
-	s.run("conns", "--kill", "--service", "echo", "--yes")
+	s.run("connections", "close", "--service", "echo", "--yes")
 	s.expectEnd(conn)
 }

@@ -21,8 +21,8 @@ func TestCommandsWithARunningWeir(t *testing.T) {
 	}
 	prints("generation 1", "status")
 	prints(`"ready": true`, "status", "-o", "json")
-	prints("127.0.0.1:1", "backends")
-	prints("SERVICE", "backends", "--protocol", "udp")
+	prints("127.0.0.1:1", "servers")
+	prints("SERVICE", "servers", "--protocol", "udp")
 	prints(addressOf(t, w, "in"), "entrypoints")
 	prints("HostSNI", "routers")
 	prints("echo", "services")
@@ -31,7 +31,7 @@ func TestCommandsWithARunningWeir(t *testing.T) {
 	prints("generation 2 is active", "reload")
 
 	w.Reload(fmt.Sprintf(relay, "", "", "127.0.0.1:2")) // by SIGHUP
-	prints("127.0.0.1:2", "backends")
+	prints("127.0.0.1:2", "servers")
 
 	w.Write(broken)
 	r := weir(t, "reload", "--admin", w.Admin)

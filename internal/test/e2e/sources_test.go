@@ -32,7 +32,7 @@ tcp:
   routers:  { app: { rule: "HostSNI(`+"`*`"+`)", service: app } }
   services: { app: { loadBalancer: { discovery: { file: { path: %q } }, healthCheck: { timeout: 1m, interval: 50ms, rise: 1 } } } }
 `, path))
-	shown := func() string { return weir(t, "sources", "--admin", w.Admin).stdout }
+	shown := func() string { return weir(t, "discovery", "--admin", w.Admin).stdout }
 	echoes := func(when string) {
 		t.Helper()
 		if got := ask(t, dial(t, addressOf(t, w.WeirProcess, "in")), "hello"); got != "hello" {
@@ -50,14 +50,14 @@ tcp:
 	weirtest.Eventually(t, soon, func() bool { return strings.Contains(shown(), "unconfirmed") }, "the source is unconfirmed after an upgrade")
 	echoes("after an upgrade")
 
-	if r := weir(t, "sources", "--admin", w.Admin, "--confirm"); r.code != 2 {
-		t.Errorf("--confirm without --service: %d, %s", r.code, r.stderr)
+	if r := weir(t, "discovery", "confirm", "--admin", w.Admin); r.code != 2 {
+		t.Errorf("confirm without a service: %d, %s", r.code, r.stderr)
 	}
-	r := weir(t, "sources", "--admin", w.Admin, "--service", "app", "--confirm")
-	if r.code != 0 || !strings.Contains(r.stderr, "servers removed: 1") || strings.Contains(r.stdout, "unconfirmed") {
-		t.Errorf("--confirm: %d\n%s%s", r.code, r.stdout, r.stderr)
+	r := weir(t, "discovery", "confirm", "app", "--admin", w.Admin)
+	if r.code != 0 || r.stdout != "removed 1 server\n" || strings.Contains(shown(), "unconfirmed") {
+		t.Errorf("confirm: %d\n%s%s", r.code, r.stdout, r.stderr)
 	}
-	if r := weir(t, "sources", "--admin", w.Admin, "--service", "other", "--confirm"); r.code != 1 {
+	if r := weir(t, "discovery", "confirm", "other", "--admin", w.Admin); r.code != 1 {
 		t.Errorf("a service without discovery: %d, %s", r.code, r.stderr)
 	}
 }

@@ -68,7 +68,7 @@ cluster: { name: tier, node: lb-%[4]d, bind: %[5]q, join: [ %[6]q, %[7]q ], stat
 			t.Errorf("the backend answers %q", got)
 		}
 	}
-	if r := weir(t, "orders", "--admin", w.Admin); !strings.Contains(r.stdout, "7") {
+	if r := weir(t, "overrides", "--admin", w.Admin); !strings.Contains(r.stdout, "7") {
 		t.Errorf("the order is lost: %s%s", r.stdout, r.stderr)
 	}
 	for _, node := range others {

@@ -35,14 +35,14 @@ func TestExampleCompose(t *testing.T) {
 	}
 	compose("up", "--detach", "--wait")
 	weirtest.Eventually(t, soon, func() bool { // weir is ready even if it has started before the site
-		return strings.Count(compose("exec", "-T", "weir", "weir", "backends"), " up ") == 2
+		return strings.Count(compose("exec", "-T", "weir", "weir", "servers"), " up ") == 2
 	}, "weir finds the containers")
 	if got := h.Run("curl", "-sS", "http://localhost:8080/"); got != "hello from the site" {
 		t.Errorf("weir answers %q", got)
 	}
 	compose("up", "--detach", "--wait", "--scale", "site=3")
 	weirtest.Eventually(t, soon, func() bool {
-		return strings.Contains(compose("exec", "-T", "weir", "weir", "backends"), "\n") && strings.Count(compose("exec", "-T", "weir", "weir", "backends"), " up ") == 3
+		return strings.Contains(compose("exec", "-T", "weir", "weir", "servers"), "\n") && strings.Count(compose("exec", "-T", "weir", "weir", "servers"), " up ") == 3
 	}, "weir finds the new container")
 	compose("down")
 }

@@ -54,7 +54,7 @@ cluster: { name: test, node: lb-%d, bind: "10.99.0.%d:7946", join: ["10.99.0.1",
 	}
 	for _, h := range hosts {
 		weirtest.Eventually(t, soon, func() bool {
-			out, _ := h.TryRun(weir, "members", "--admin", "127.0.0.1:9080")
+			out, _ := h.TryRun(weir, "cluster", "nodes", "--admin", "127.0.0.1:9080")
 			return strings.Count(out, "alive") == 2
 		}, "the nodes see each other")
 	}
@@ -71,7 +71,7 @@ cluster: { name: test, node: lb-%d, bind: "10.99.0.%d:7946", join: ["10.99.0.1",
 	// weir dies on one machine, and is started again. Its container runs on.
 	hosts[0].Run("sh", "-c", `kill -KILL "$(cat "$0")"`, filepath.Join(dir, "0.pid"))
 	sources := func() string {
-		out, _ := hosts[1].TryRun(weir, "sources", "--admin", "127.0.0.1:9080")
+		out, _ := hosts[1].TryRun(weir, "discovery", "--admin", "127.0.0.1:9080")
 		return out
 	}
 	weirtest.Eventually(t, soon, func() bool { return strings.Contains(sources(), "has been silent") }, "the death is noticed")

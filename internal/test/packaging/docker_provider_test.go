@@ -39,7 +39,7 @@ providers: { docker: { endpoint: "` + socketOf(h) + `" } }
 		return out
 	}
 	sources := func() string {
-		out, _ := h.TryRun(weir, "sources", "--admin", "127.0.0.1:9080")
+		out, _ := h.TryRun(weir, "discovery", "--admin", "127.0.0.1:9080")
 		return out
 	}
 	weirtest.Eventually(t, soon, func() bool { return strings.Contains(sources(), "ok") }, "weir has asked Docker")
@@ -97,7 +97,7 @@ providers: { docker: { endpoint: "` + socketOf(h) + `" } }
 	weirtest.Eventually(t, soon, func() bool { return status("late.example") == "200" }, "it is served on the network that it has")
 	h.Run("docker", "network", "connect", "other", "late")
 	weirtest.Eventually(t, soon, func() bool {
-		return strings.Contains(h.Run(weir, "backends", "--admin", "127.0.0.1:9080"), "10.77.0.2:8080")
+		return strings.Contains(h.Run(weir, "servers", "--admin", "127.0.0.1:9080"), "10.77.0.2:8080")
 	}, "it is reached on the network that its label names")
 
 	h.Run("docker", "kill", "one")
@@ -134,7 +134,7 @@ func TestExampleDockerLabelsCompose(t *testing.T) {
 		return got == "hello from the site"
 	}, "the site is served")
 	weirtest.Await(t, soon, func() string { // one container is enough to serve the site
-		backends := h.Run("docker-compose", "--project-directory", dir, "exec", "-T", "weir", "weir", "backends")
+		backends := h.Run("docker-compose", "--project-directory", dir, "exec", "-T", "weir", "weir", "servers")
 		if strings.Count(backends, "site@docker") != 2 {
 			return "weir does not have both containers:\n" + backends
 		}

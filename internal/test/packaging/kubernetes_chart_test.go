@@ -57,9 +57,9 @@ func checkChart(t *testing.T, h *containertest.Host) {
 		t.Helper()
 		return kubectl(append([]string{"exec", "deployment/chart-weir", "--", "weir"}, args...)...)
 	}
-	weirtest.Eventually(t, soon, func() bool { return strings.Count(weir("members"), " alive") == 2 }, "the pods of weir know each other")
-	if sources := weir("sources"); !strings.Contains(sources, "kubernetesingress") || strings.Contains(sources, "forbidden") || strings.Contains(sources, "failed") {
-		t.Errorf("weir sources:\n%s", sources)
+	weirtest.Eventually(t, soon, func() bool { return strings.Count(weir("cluster", "nodes"), " alive") == 2 }, "the pods of weir know each other")
+	if sources := weir("discovery"); !strings.Contains(sources, "kubernetesingress") || strings.Contains(sources, "forbidden") || strings.Contains(sources, "failed") {
+		t.Errorf("weir discovery:\n%s", sources)
 	}
 	weir("health", "--live")
 	weir("reload") // the token in the pod has the role full

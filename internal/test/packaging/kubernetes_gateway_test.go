@@ -53,8 +53,8 @@ func checkGatewayExample(t *testing.T, h *containertest.Host) {
 		`[{"op":"add","path":"/spec/listeners/-","value":{"name":"https","port":443,"protocol":"HTTPS","tls":{"certificateRefs":[{"name":"site"}]}}}]`)
 	weirtest.Eventually(t, soon, func() bool { return ask("--cacert", ca.File, "https://site.example.com/") == "hello from a pod" }, "the certificate of the Secret is used")
 
-	sources := h.Run("kubectl", "exec", "--namespace=weir", "deployment/weir", "--", "weir", "sources")
+	sources := h.Run("kubectl", "exec", "--namespace=weir", "deployment/weir", "--", "weir", "discovery")
 	if !strings.Contains(sources, "kubernetesgateway") || strings.Contains(sources, "forbidden") || strings.Contains(sources, "failed") {
-		t.Errorf("weir sources:\n%s", sources)
+		t.Errorf("weir discovery:\n%s", sources)
 	}
 }

@@ -119,7 +119,7 @@ func TestExampleConsulAndNomad(t *testing.T) {
 			if got := get("/shop"); got != "two/shop 200" {
 				t.Fatalf("while Consul restarts, a request gets %q", got)
 			}
-			out, _ := h.TryRun(weir, "sources", "--admin", "127.0.0.1:9080")
+			out, _ := h.TryRun(weir, "discovery", "--admin", "127.0.0.1:9080")
 			return strings.Contains(out, text)
 		}, what)
 	}

@@ -46,7 +46,7 @@ func TestExampleSwarm(t *testing.T) {
 	h.Run("docker", "swarm", "init", "--advertise-addr", "127.0.0.1")
 	h.Run("docker", "stack", "deploy", "--resolve-image", "never", "--compose-file", filepath.Join(dir, "stack.yaml"), "demo")
 	weirtest.Eventually(t, soon, func() bool {
-		return ask() == "hello from the site" && strings.Count(weirOf("backends"), "site@swarm") == 2
+		return ask() == "hello from the site" && strings.Count(weirOf("servers"), "site@swarm") == 2
 	}, "both tasks are served")
 
 	over := make(chan struct{})

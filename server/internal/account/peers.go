@@ -32,7 +32,7 @@ const (
 	maxAsking = 3
 )
 
-var errUnreachable = errors.New(`it does not respond: see "weir cluster members"`)
+var errUnreachable = errors.New(`it does not respond: see "weir cluster nodes"`)
 
 // message is a query or a result between nodes.
 type message struct {

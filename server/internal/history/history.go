@@ -379,7 +379,7 @@ func (h *History) write() error {
 	return nil
 }
 
-// markerFile exists while weir apply or weir rollback overrides the configuration files, and holds their checksum. With
+// markerFile exists while an applied or restored configuration overrides the files, and holds their checksum. With
 // it, weir notices a lost history. A restart must not silently return to the files, because they may restrict less.
 func (h *History) markerFile() string { return filepath.Join(filepath.Dir(h.file), "config-override") }
 
