@@ -21,8 +21,6 @@ type Lasting struct {
 
 	Rebalance *upstream.Rebalance          // end only connections of Backends that have to move; nil = all
 	Spared    func(*upstream.Backend) bool // exempts a backend's remaining connections; may be nil; called on loops
-
-	LastResortSince time.Time // has no effect
 }
 
 // lastingConn is a connection or a flow that EndLasting is to end. The objects may have been reused since.
