@@ -53,8 +53,8 @@ func (p *core) reviewFence(addr netip.AddrPort, now time.Time) {
 	switch replica := s.Role != failure.Primary || s.Replicates; {
 	case f.Kind == Lifted:
 		return
-	case replica && differ(f.Server.Self, s.Occupant.Self): // the fenced server may be elsewhere
-		next.Addr = netip.AddrPort{}
+	case replica && differ(f.Server.Self, s.Occupant.Self) && !same(f.Server.Run, s.Occupant.Run):
+		next.Addr = netip.AddrPort{} // the fenced server may be elsewhere
 		next.Server.Name = 0
 	case replica || addr == p.Primary:
 		p.setRecord(p.Record.without(f, now))
