@@ -85,7 +85,7 @@ func findLogin(p *Proxy) (login, error) {
 	named := os.Getenv("PGPASSFILE")
 	path := cmp.Or(named, homeFile(".pgpass"))
 	_, err := textfile.Read(path, textfile.MaxSize)
-	if err != nil && named != "" {
+	if err != nil && named != "" && exists(path) { // libpq ignores a missing file
 		return l, fmt.Errorf("PGPASSFILE: %w", err)
 	}
 	if err == nil {

@@ -37,7 +37,7 @@ func postgresTLS(url address.Login) *address.TLS {
 		return &address.TLS{}
 	case slices.Contains([]string{"", "disable", "allow", "prefer"}, mode):
 		return nil
-	case roots == "" && mode == "require":
+	case mode == "require" && (roots == "" || (url.RootCA == "" && !exists(roots))): // libpq ignores a missing file
 		return &address.TLS{Insecure: true}
 	case roots == "" && (url.SSLMode == "" || exists(defaultRoots)): // drivers other than libpq use the system's CAs
 		roots = defaultRoots

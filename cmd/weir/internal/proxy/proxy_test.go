@@ -166,6 +166,9 @@ func TestCredentials(t *testing.T) {
 		{"postgres", "PGPASSFILE=" + pgpass, "pgpassFile: ", ""},
 		{"postgres", "PGUSER=bob PGPASSFILE=" + pgpass, "user: bob, pgpassFile: ", ""},
 		{"postgres", "PGSSLMODE=verify-full PGSSLROOTCERT=ca.pem", "tls: {rootCAs: [ca.pem]}", ""},
+		{"postgres", "PGPASSFILE=/nonexistent", "role: primary}", ""},
+		{"postgres", "PGSSLMODE=require PGSSLROOTCERT=/nonexistent", "tls: {insecureSkipVerify: true}", ""},
+		{"postgres", "PGSSLMODE=require PGSSLROOTCERT=" + pgpass, "skipNameVerify: true}", ""},
 		{"mysql", "MYSQL_PWD=" + secret, "passwordEnv: MYSQL_PWD", "MYSQL_PWD"},
 		{"redis", "PGUSER=ada REDISCLI_AUTH=" + secret, "primary, passwordEnv: REDISCLI_AUTH", "REDISCLI_AUTH"},
 	} {
