@@ -280,6 +280,9 @@ func TestTimedDrainOfActiveServerLetsSessionsFinish(t *testing.T) {
 	}
 	waiting := connect()
 	ask(session, "r")
+	if got := weir(t, "status", "--admin", w.Admin); !strings.Contains(got.stdout, "draining") || strings.Contains(got.stdout, "critical") {
+		t.Errorf("got %+v, want only a notice during the planned wait", got)
+	}
 	session.Close()
 	ask(waiting, "standby")
 	if got := weir(t, "drain", "db", standby, "--admin", w.Admin); strings.Contains(got.stdout, "switchover") {

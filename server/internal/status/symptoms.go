@@ -206,6 +206,7 @@ func (s *symptoms) diagnoseServices(l *problem.List, sources, servers causes) {
 			add(problem.ServiceHeld, v.reason)
 		case stats.Backends == 0 && sources[v.service] != nil:
 			sources[v.service].Severity = problem.Critical
+		case stats.Switching && pool.AwaitsDrain(): // the wait is planned, and the drain has its notice
 		case stats.Switching:
 			add(problem.NoActiveServer, switchReason(pool))
 		case v.state == "down" && outage.onlyBarred():

@@ -16,10 +16,20 @@ import (
 // DrainSwitchesOver reports whether a server is the active one, and another server can take over.
 func (p *Pool) DrainSwitchesOver(addr netip.AddrPort) bool {
 	o := p.Options()
-	return o.ActiveStandby && o.Active != nil && o.Active.Addr() == addr && slices.ContainsFunc(p.backends, func(b *Backend) bool {
-		s := b.live.Status()
-		return s.Addr != addr && !s.Draining && s.Weight > 0 && s.Health != upstream.Down
-	})
+	return o.ActiveStandby && o.Active != nil && o.Active.Addr() == addr &&
+		slices.ContainsFunc(p.backends, func(b *Backend) bool { return canTakeOver(b.live, o.Active) })
+}
+
+// AwaitsDrain reports whether the active server is drained, and another server takes over when its sessions have ended.
+func (v *PoolView) AwaitsDrain() bool {
+	o := v.Options()
+	return o.Active != nil && !o.Switching && o.Active.Status().Draining &&
+		slices.ContainsFunc(v.Backends(), func(b *upstream.Backend) bool { return canTakeOver(b, o.Active) })
+}
+
+func canTakeOver(b, active *upstream.Backend) bool {
+	s := b.Status()
+	return s.Addr != active.Addr() && !s.Draining && s.Weight > 0 && s.Health != upstream.Down
 }
 
 // SwitchoverWait returns how long the sessions of the active server may continue in a drain over a period. The rest of
