@@ -24,6 +24,8 @@ type Replication struct {
 	NeverSynced bool `json:"neverSynced,omitempty"`
 	// LagKnown means that the last probe has measured Status.Lag, so that zero means no lag.
 	LagKnown bool `json:"lagKnown,omitempty"`
+	// InTransaction means that a client of a PostgreSQL standby was in a transaction or a query during the last probe.
+	InTransaction bool `json:"inTransaction,omitempty"`
 
 	LastRole    Role      `json:"lastRole,omitempty"`   // unlike Status.Role, it stays while the server is down
 	RoleChanged time.Time `json:"roleChanged,omitzero"` // when it was last promoted or demoted
@@ -45,7 +47,7 @@ func (r Replication) after(found election.ReplicaState, now time.Time) Replicati
 	next := Replication{
 		Fault: found.Fault, Position: found.Position, LastRole: cmp.Or(found.Role, r.LastRole), RoleChanged: r.RoleChanged,
 		Connected: found.Link == election.LinkUp, Disconnected: found.Link == election.LinkDown, NeverSynced: found.Unsynced,
-		LagKnown: found.LagKnown, Transactions: found.Transactions, Source: found.Source,
+		LagKnown: found.LagKnown, Transactions: found.Transactions, Source: found.Source, InTransaction: found.InTransaction,
 	}
 	if r.LastRole != "" && next.LastRole != r.LastRole {
 		next.RoleChanged = now

@@ -30,8 +30,47 @@ func TestUsage(t *testing.T) {
 		{name: "paused with the rest in its buffer", age: 3 * time.Hour, activity: eventloop.Activity{Response: bulkResponse, Silence: time.Hour}},
 	} {
 		moved++
-		if transfer := u.update(step.activity, moved, !step.backlog, step.age); u.idle != step.idle || transfer != step.transfer {
+		if transfer := u.update(IdleRule{}, step.activity, moved, !step.backlog, step.age); u.idle != step.idle || transfer != step.transfer {
 			t.Errorf("%s: got idle %t and transfer %t, want %t and %t", step.name, u.idle, transfer, step.idle, step.transfer)
+		}
+	}
+}
+
+func TestDatabaseSessionsStayInDoubt(t *testing.T) {
+	postgres, mysql := IdleRule{Postgres: true}, IdleRule{MySQL: true}
+	for name, tt := range map[string]struct {
+		rule   IdleRule
+		ending eventloop.Ending
+		rate   int64 // bytes between two reviews
+		idle   bool
+	}{
+		"silent pool":                {postgres, eventloop.Complete, 0, true},
+		"pool with much traffic":     {postgres, eventloop.Complete, 20 << 10, true},
+		"pool next to a transaction": {IdleRule{Postgres: true, InTransaction: true}, eventloop.Complete, 90, true},
+		"transaction":                {postgres, eventloop.Unfinished, 90, false},
+		"query after its first rows": {postgres, eventloop.Unrecognized, 0, false},
+		"pool with TLS":              {postgres, eventloop.Encrypted, 0, true},
+		"TLS during a transaction":   {IdleRule{Postgres: true, InTransaction: true}, eventloop.Encrypted, 90, false},
+		"MySQL pool":                 {mysql, eventloop.Complete, 2 << 10, true},
+		"MySQL pool with TLS":        {mysql, eventloop.Encrypted, 90, true},
+		"MySQL transaction":          {mysql, eventloop.Unfinished, 90, false},
+		"MySQL lock":                 {mysql, eventloop.Complete, 0, false},
+		"MySQL lock with TLS":        {mysql, eventloop.Encrypted, 0, false},
+		"dump of small tables":       {mysql, eventloop.Complete, 16 << 10, false},
+		"pool of another protocol":   {IdleRule{}, eventloop.Unrecognized, 0, true},
+	} {
+		var u usage
+		idle, a := false, eventloop.Activity{Response: 90, Silence: idleAfter, Ending: tt.ending}
+		for second := int64(20); second < 60; second++ {
+			u.update(tt.rule, a, 500+second*tt.rate, true, time.Duration(second)*time.Second)
+			idle = idle || u.idle
+		}
+		if idle != tt.idle {
+			t.Errorf("%s: got idle %t, want %t", name, idle, tt.idle)
+		}
+		u.update(tt.rule, a, u.moved+90, true, time.Hour)
+		if tt.rule.MySQL && u.idle {
+			t.Errorf("%s: traffic from before the replica became stale again makes the session idle", name)
 		}
 	}
 }
@@ -56,7 +95,7 @@ func TestCloseIdle(t *testing.T) {
 		}
 		return conn
 	}
-	closeIdle := func() { b.CloseIdle(map[*upstream.Backend]int{backend: 1}) }
+	closeIdle := func() { b.CloseIdle(map[*upstream.Backend]IdleRule{backend: {Limit: 1}}) }
 	expectOpen := func(why string, want int64) {
 		t.Helper()
 		for range 3 {

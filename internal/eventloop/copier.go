@@ -16,10 +16,12 @@ const (
 // Close. Its zero value is ready for Open.
 type Copier struct {
 	src, dst   *Conn
-	pipe       *pipe // holds bytes between src and dst; nil while copying
-	largeReads uint8 // large reads in a row
-	small      uint8 // small splices in a row
-	uncorks    bool  // the owner calls Uncork on dst when it stops to call Move
+	pipe       *pipe  // holds bytes between src and dst; nil while copying
+	largeReads uint8  // large reads in a row
+	small      uint8  // small splices in a row
+	uncorks    bool   // the owner calls Uncork on dst when it stops to call Move
+	watches    bool   // ending is maintained
+	ending     Ending // of the bytes moved so far
 }
 
 // Open prepares f to copy from src to dst.
@@ -46,6 +48,7 @@ func (f *Copier) Move(limit int64) (int, error) {
 		return f.drainPipe()
 	case len(f.src.in) > 0:
 		n := int(min(int64(len(f.src.in)), limit))
+		f.watch(f.src.in[:n])
 		err := f.dst.Write(f.src.in[:n])
 		f.src.Consume(n)
 		return n, f.withoutDstError(err)
@@ -90,6 +93,7 @@ func (f *Copier) copyChunk(limit int64) (int, error) {
 	} else {
 		f.largeReads = 0
 	}
+	f.watch(buf[:n])
 	if f.uncorks && n <= smallBuffer && f.src.endFollows() && f.dst.spliceable() {
 		f.dst.Cork(buf[:n]) // the FIN that passes on the end goes out in the same segment
 		return n, nil
@@ -113,6 +117,7 @@ func (f *Copier) fillPipe(limit int64) (int, error) {
 	n, err := p.fill(int(f.src.fd), int(min(spliceChunk, limit)))
 	if n > 0 {
 		f.pipe = p
+		f.watch(nil)
 		f.small++
 		if n >= spliceSmall {
 			f.small = 0

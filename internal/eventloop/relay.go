@@ -116,7 +116,7 @@ func (r *Relay) StartScreened(a, b *Conn, idle time.Duration, h Screener) {
 func (r *Relay) start() {
 	a, b := r.a, r.b
 	r.ab = half{Copier: Copier{src: a, dst: b, uncorks: true}, side: SideA, moved: r.ab.moved}
-	r.ba = half{Copier: Copier{src: b, dst: a, uncorks: true}, side: SideB, moved: r.ba.moved}
+	r.ba = half{Copier: Copier{src: b, dst: a, uncorks: true, watches: true}, side: SideB, moved: r.ba.moved}
 	a.SetHandler(r)
 	b.SetHandler(r)
 	a.loop.Arm(&r.b.Timer, r.interval(), r)

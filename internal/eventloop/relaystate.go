@@ -129,7 +129,8 @@ func (r *Relay) Restore(l *Loop, a, b *Conn, s *RelayState, idle time.Duration, 
 
 func restoreHalf(src, dst *Conn, side Side, s *SocketState) half {
 	dst.writeClosed = s.EOF
-	return half{Copier: Copier{src: src, dst: dst, uncorks: true}, side: side, moved: s.Moved, done: s.EOF, eof: s.EOF}
+	copier := Copier{src: src, dst: dst, uncorks: true, watches: side == SideB}
+	return half{Copier: copier, side: side, moved: s.Moved, done: s.EOF, eof: s.EOF}
 }
 
 func (s *Conn) restore(l *Loop, state *SocketState, h Handler) {

@@ -23,6 +23,7 @@ type ReplicaState struct {
 	MaxLag   time.Duration // of the check
 
 	Transactions, Source uint64 // see health.Replication
+	InTransaction        bool   // see health.Replication
 }
 
 // replicaState implements Election.ReplicaState.
@@ -40,7 +41,7 @@ func (p *core) replicaState(addr netip.AddrPort, now time.Time) ReplicaState {
 		return found
 	}
 	found.Link, found.Position, found.Written = s.Link, s.Position, p.lastWritten()
-	found.Transactions = s.Transactions
+	found.Transactions, found.InTransaction = s.Transactions, s.InTransaction
 	if len(s.Sources) > 0 {
 		found.Source = s.Sources[0]
 	}

@@ -35,6 +35,8 @@ type Standing struct {
 	Stalled *failure.RoleError // why it fails any MaxLag
 	Broken  string             // why its replication does not work, apart from link; see Replication.Fault
 
+	InTransaction bool `json:",omitempty"` // see health.Replication
+
 	Replicates   bool // MySQL: replication runs, whatever role says
 	HasSource    bool // MySQL: a source is configured, even if replication is stopped
 	ReadOnly     bool // MySQL: read_only is on, and neither a group nor shared storage controls it

@@ -36,8 +36,11 @@ FROM pg_catalog.pg_control_system() s, pg_catalog.pg_control_checkpoint() c`+"\x
 	postgresStandbys = postgresPacket('Q', []byte(`SELECT pg_catalog.pg_last_wal_replay_lsn(),
 EXISTS (SELECT FROM pg_catalog.pg_stat_replication r WHERE NOT EXISTS
 (SELECT FROM pg_catalog.pg_replication_slots s WHERE s.active_pid = r.pid AND s.slot_type = 'logical'))`+"\x00"))
+	// Every transaction locks its virtual ID. Only the processes of clients have a database.
 	postgresLink = postgresPacket('Q', []byte(`SELECT EXISTS (SELECT FROM pg_catalog.pg_stat_wal_receiver),
-EXTRACT(epoch FROM pg_catalog.now() - pg_catalog.pg_last_xact_replay_timestamp())`+"\x00"))
+EXTRACT(epoch FROM pg_catalog.now() - pg_catalog.pg_last_xact_replay_timestamp()),
+EXISTS (SELECT FROM pg_catalog.pg_lock_status() l, pg_catalog.pg_stat_get_activity(l.pid) a
+WHERE l.locktype = 'virtualxid' AND l.pid <> pg_catalog.pg_backend_pid() AND a.datid IS NOT NULL)`+"\x00"))
 )
 
 func (p postgresLogin) standing(d dialog) (election.Standing, error) {
@@ -111,7 +114,8 @@ func (p postgresLogin) addOrigin(st *election.Standing, d dialog) error {
 			warn(st, "user %s cannot see the link to the primary, so the check cannot detect broken replication: "+
 				"grant it SELECT ON pg_stat_wal_receiver", p.user)
 		}
-		if len(a.rows) == 1 && len(a.rows[0]) == 2 {
+		if len(a.rows) == 1 && len(a.rows[0]) == 3 {
+			st.InTransaction = a.rows[0][2] == "t"
 			st.Link, st.Age = election.LinkDown, max(postgresSeconds(a.rows[0][1]), 0)
 			if a.rows[0][0] == "t" {
 				st.Link = election.LinkUp

@@ -127,3 +127,27 @@ func TestPostgresThatCannotCommit(t *testing.T) {
 	expect("synchronous_standby_names = 'db2, second'", false)
 	expect("default_transaction_read_only = on", true)
 }
+
+func TestPostgresStandbyReportsTransactions(t *testing.T) {
+	t.Parallel()
+	primary := weirtest.Postgres(t, weirtest.PostgresOptions{})
+	primary.Query("CREATE ROLE weir LOGIN")
+	standby := weirtest.Postgres(t, weirtest.PostgresOptions{ReplicaOf: primary})
+	client, err := net.Dial("tcp", standby.Addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	const startup = "\x00\x00\x00\x17\x00\x03\x00\x00user\x00postgres\x00\x00"
+	expect := func(message []byte, want bool) {
+		if _, err := client.Write(message); err != nil {
+			t.Fatal(err)
+		}
+		awaitStanding(t, "postgres", Login{}, standby.Addr, fmt.Sprint("InTransaction is ", want), func(st election.Standing) bool {
+			return st.Link == election.LinkUp && st.InTransaction == want
+		})
+	}
+	expect([]byte(startup), false)
+	expect(postgresPacket('Q', []byte("BEGIN\x00")), true)
+	expect(postgresPacket('Q', []byte("COMMIT\x00")), false)
+}

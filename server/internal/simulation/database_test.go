@@ -149,7 +149,7 @@ func speakPostgres(s *server, st *stream, request string) (response string, clos
 	case strings.Contains(request, "pg_stat_replication"):
 		row = []string{either(s.promoted, lsn(s.forkedAt), ""), flag(s.replicas() > 0)}
 	case strings.Contains(request, "pg_stat_wal_receiver"):
-		row = []string{flag(s.replicates()), "0"}
+		row = []string{flag(s.replicates()), "0", "f"}
 	}
 	body := length(len(row))[2:]
 	for _, value := range row {

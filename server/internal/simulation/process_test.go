@@ -289,10 +289,10 @@ func (p *process) EndLasting(l l4.Lasting) (stop func()) {
 	return func() { canceled.Store(true) }
 }
 
-// CloseIdle takes all sessions for idle, and ignores the limits.
-func (p *process) CloseIdle(limits map[*upstream.Backend]int) {
+// CloseIdle takes all sessions for idle, and ignores the rules.
+func (p *process) CloseIdle(rules map[*upstream.Backend]l4.IdleRule) {
 	backends := make(map[*upstream.Backend]bool)
-	for b := range limits {
+	for b := range rules {
 		backends[b] = true
 	}
 	p.eachConn(backends, func(c *conn) {

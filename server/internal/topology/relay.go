@@ -11,7 +11,7 @@ import (
 type Relay interface {
 	CloseBackend(*upstream.Backend, accesslog.Reason)
 	CloseFlowsTo(map[*upstream.Backend]bool)
-	CloseIdle(limits map[*upstream.Backend]int)
+	CloseIdle(map[*upstream.Backend]l4.IdleRule)
 	EndLasting(l4.Lasting) (stop func())
 	ProbeServers(map[*upstream.Backend]bool) (stop func())
 	Close()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
@@ -152,18 +153,21 @@ func reviewStaleReaders(t *Topology, now time.Time) {
 			}
 		}
 	}
-	limits := make(map[*upstream.Backend]int)
+	rules := make(map[*upstream.Backend]l4.IdleRule)
 	for _, p := range pools {
 		p.trackReplicas(t.drains.Unlisted(p.service), now)
 		for b, r := range p.staleReaders.replicas {
 			cause := r.judge(p.replicaEvidence(b, better[p.live]), now)
 			if limit := r.leave(b, cause, &t.closer.log); limit > 0 {
-				limits[b.live] = limit
+				rules[b.live] = l4.IdleRule{
+					Limit: limit, Postgres: b.check.Kind == "postgres" || b.check.Kind == "patroni", MySQL: b.check.Kind == "mysql",
+					InTransaction: b.lastStatus().Replication.InTransaction,
+				}
 			}
 		}
 	}
-	if len(limits) > 0 {
-		t.closer.relay.CloseIdle(limits)
+	if len(rules) > 0 {
+		t.closer.relay.CloseIdle(rules)
 	}
 }
 
