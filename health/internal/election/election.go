@@ -238,10 +238,10 @@ func (p *core) objection(addr netip.AddrPort, now time.Time) string {
 		return ""
 	case kind == Rival && s.Screening.Outdated:
 		return "it was promoted with far older data while " + last + " was working and had a standby"
-	case f.expires():
+	case f.Expires:
 		return "the service's name has moved from it to " + last + ", and an answer within one TTL of that may be cached"
 	case f.Left && kind == Rival:
-		return "it had failed when the service's name moved from it to " + last
+		return "the service's name has moved from it to " + last + ", possibly in a failover"
 	case kind == Replaced, r.Lineage.follows(s.Lineage):
 		return "it was replaced by " + last + ", which was promoted later"
 	case demoted && !current.Replicates && (kind == Rival || s.OnlyStopped) && s.lacksGTIDsOf(current):

@@ -17,9 +17,12 @@ type Fence struct {
 	Server ServerID `json:"server,omitzero"`
 	Left   bool     `json:"left,omitempty"` // the service's only name has moved away from the server
 
-	// WasReplica keeps the fence of a Rival when the service moves. Without Left, the server was a replica, so discovery
-	// has not just added it. With Left, its successor may have been a replica, because the name has left a failed server.
+	// WasReplica keeps the fence of a Rival when the service moves: the server was a replica, so discovery has not just
+	// added it.
 	WasReplica bool `json:"wasReplica,omitempty"`
+
+	// Expires limits the fence to one TTL, because only a move of the name has caused it. Release 0.6.0 never sets it.
+	Expires bool `json:"expires,omitempty"`
 }
 
 // FenceKind is the reason for a fence.
@@ -42,13 +45,14 @@ func (f Fence) compareKey(o Fence) int {
 	return f.Server.compare(o.Server)
 }
 
-// mergeFences returns the latest fence for each key. Earlier releases drop Server, so a copy without it loses a tie.
+// mergeFences returns the latest fence for each key. Earlier releases drop Server and Expires, so a copy without them
+// loses a tie.
 func mergeFences(a, b []Fence) []Fence {
 	all := slices.DeleteFunc(slices.Concat(a, b), func(f Fence) bool { return f.compareKey(Fence{}) == 0 })
 	slices.SortFunc(all, func(a, b Fence) int {
 		return cmp.Or(a.compareKey(b), cmp.Compare(b.Version, a.Version), cmp.Compare(b.Kind, a.Kind),
 			cmp.Compare(b.Claim, a.Claim), b.Server.compare(a.Server), compareBool(b.Left, a.Left),
-			compareBool(b.WasReplica, a.WasReplica))
+			compareBool(b.WasReplica, a.WasReplica), compareBool(b.Expires, a.Expires))
 	})
 	return trimFences(slices.CompactFunc(all, func(a, b Fence) bool { return a.compareKey(b) == 0 }), maxFences)
 }

@@ -37,7 +37,7 @@ func (p *core) followName(now time.Time) {
 	former.Left = true
 	if former.Kind != Lifted && !p.wasPromoted(s) {
 		former.Kind = Rival // it may be the same server at another address
-		former.WasReplica = p.hasFailedOver(s)
+		former.Expires = !p.hasFailedOver(s)
 	}
 	p.recordDataOf(s, now)
 	p.install(addr, former, now)
@@ -67,13 +67,10 @@ func (p *core) isUnrelated(s *peer) bool {
 	return last != nil && s.GTIDs.disjoint(last.GTIDs)
 }
 
-// expires reports whether only a move of the name has caused a fence.
-func (f Fence) expires() bool { return f.Left && f.Kind == Rival && !f.WasReplica }
-
 // hasExpired reports whether the name's last answer is too recent to have been cached before the move that caused a
 // fence. It requests such an answer when the TTL is over.
 func (p *core) hasExpired(f Fence, now time.Time) bool {
-	if !f.expires() {
+	if !f.Expires {
 		return false
 	}
 	end := time.UnixMilli(f.Version).Add(p.members.TTL)

@@ -316,7 +316,7 @@ func TestNameAlternatesBetweenAddressesOfOneInstance(t *testing.T) {
 }
 
 func TestOnlyNameMovesBack(t *testing.T) {
-	reasons := map[string]string{"copy": "may be cached", "promotion": "promoted later", "failover": "it had failed"}
+	reasons := map[string]string{"copy": "may be cached", "promotion": "promoted later", "failover": "in a failover"}
 	for _, tt := range []struct {
 		name, engine string
 		change       func(s *namedService, old, next *Standing)
@@ -367,6 +367,31 @@ func TestOnlyNameMovesBack(t *testing.T) {
 			s.node(n.peers.Primary()).expect(tt.want)
 		})
 	}
+}
+
+// Release 0.6.0 records a failover behind the only name like any other move.
+func TestFenceOfAnEarlierReleaseDoesNotExpire(t *testing.T) {
+	eachEngine(t, func(t *testing.T, s *namedService) {
+		s.primary("a")
+		s.dns["db"] = "a"
+		n := s.node(PrimaryRecord{})
+		n.expect("a")
+		s.primary("b")
+		s.point("db", "b")
+		n.expect("b")
+
+		earlier := n.peers.Primary()
+		f := earlier.stored(Fence{Addr: serverAddr("a")})
+		earlier.Fences = []Fence{{Addr: f.Addr, Kind: Rival, Claim: f.Claim, Version: f.Version, Server: f.Server, Left: true}}
+		upgraded := s.node(earlier)
+		upgraded.expect("b")
+		n.peers.Adopt(earlier) // its own fence returns from a node of that release
+
+		s.now = s.now.Add(s.ttl)
+		s.point("db", "a")
+		upgraded.expect("b")
+		n.expect("a")
+	})
 }
 
 func TestOnlyNameMoves(t *testing.T) {

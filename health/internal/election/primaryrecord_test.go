@@ -34,6 +34,7 @@ func TestMergeInAnyOrder(t *testing.T) {
 			r.Fences = append(r.Fences, Fence{
 				addr.Draw(t, "fenced"), FenceKind(small.Draw(t, "kind")), 1, small.Draw(t, "version"),
 				id.Draw(t, "fenced server"), rapid.Bool().Draw(t, "left"), rapid.Bool().Draw(t, "was a replica"),
+				rapid.Bool().Draw(t, "expires"),
 			})
 		}
 		return r.Merge(r)
@@ -62,7 +63,7 @@ func TestRecordIsBounded(t *testing.T) {
 }
 
 func FuzzDecodePrimaryRecord(f *testing.F) {
-	f.Add(PrimaryRecord{Addr: serverAddr("a"), Term: 1, Fences: []Fence{{serverAddr("b"), Replaced, 1, 1, ServerID{1, 2, 3}, true, true}}}.Encode())
+	f.Add(PrimaryRecord{Addr: serverAddr("a"), Term: 1, Fences: []Fence{{serverAddr("b"), Replaced, 1, 1, ServerID{1, 2, 3}, true, true, true}}}.Encode())
 	f.Add(PrimaryRecord{Data: DataIdentity{ID: 1}, Failover: true}.Encode())
 	f.Add([]byte{primaryFormat, 0xff})
 	f.Fuzz(func(t *testing.T, b []byte) {

@@ -16,6 +16,7 @@ const (
 	dataFlag         = 2   // in the same byte: wireData follows
 	serversFlag      = 4   // in the same byte: then wireServers follows, and a wireFenced for each fence
 	endedFlag        = 8   // in the same byte: then endedHistories follows
+	expiresFlag      = 16  // in the same byte: then a uint16 follows, whose bit i is Expires of fence i
 )
 
 // wirePrimary and wireFence are the fixed parts of the binary form, in big-endian order. Each follows an address and
@@ -79,7 +80,11 @@ func (r PrimaryRecord) appendOptional(b []byte, fences []Fence) []byte {
 	servers := wireServers{r.Server, r.Located, r.Groups}
 	identified := servers != wireServers{}
 	fenced := make([]wireFenced, len(fences))
+	var expiring uint16
 	for i, f := range fences {
+		if f.Expires {
+			expiring |= 1 << i
+		}
 		fenced[i] = wireFenced{f.Server, f.Left, f.WasReplica}
 		identified = identified || fenced[i] != wireFenced{}
 	}
@@ -90,6 +95,10 @@ func (r PrimaryRecord) appendOptional(b []byte, fences []Fence) []byte {
 	if r.Ended != (endedHistories{}) {
 		flags |= endedFlag
 		parts = append(parts, r.Ended)
+	}
+	if expiring != 0 {
+		flags |= expiresFlag
+		parts = append(parts, expiring)
 	}
 	if flags != 0 {
 		b = append(b, flags)
@@ -146,10 +155,20 @@ func (r *PrimaryRecord) decodeOptional(flags byte, from io.Reader) error {
 			return err
 		}
 	}
-	if flags&endedFlag == 0 {
+	if flags&endedFlag != 0 {
+		if err := binary.Read(from, binary.BigEndian, &r.Ended); err != nil {
+			return err
+		}
+	}
+	if flags&expiresFlag == 0 {
 		return nil
 	}
-	return binary.Read(from, binary.BigEndian, &r.Ended)
+	var expiring uint16
+	err := binary.Read(from, binary.BigEndian, &expiring)
+	for i := range r.Fences {
+		r.Fences[i].Expires = expiring&(1<<i) != 0
+	}
+	return err
 }
 
 func (r *PrimaryRecord) decodeServers(from io.Reader) error {

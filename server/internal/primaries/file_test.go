@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/weirlb/weir/health"
@@ -64,6 +65,8 @@ func TestPrimariesFile(t *testing.T) {
 		t.Errorf("release 0.5.0 reads %+v, %v; want %+v in format 2", second, err, learned)
 	}
 	identified.Record.Ended[0].History = 9
+	identified.Record.Fences = slices.Clone(identified.Record.Fences)
+	identified.Record.Fences[0].Expires = true
 	restarted := Entries{plan.TCP.Key("db"): identified}
 	if err := f.write(restarted); err != nil || !control.Equal(Read(f.path, f.log), restarted) {
 		t.Errorf("format 4: read %+v, %v", Read(f.path, f.log), err)

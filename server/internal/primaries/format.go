@@ -3,6 +3,7 @@ package primaries
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/server/internal/control"
@@ -15,7 +16,7 @@ const (
 	baseFormat     = 1
 	identityFormat = 2 // adds failover, data and directory to a record
 	serverFormat   = 3 // adds server, located and groups to a record, and server, left and wasReplica to a fence
-	endedFormat    = 4 // adds ended to a record
+	endedFormat    = 4 // adds ended to a record, and expires to a fence
 )
 
 // document is the content of the file. The file is separate from the cluster's state file, because a single node needs
@@ -59,6 +60,10 @@ func documentIn(format int, entries Entries) (document, error) {
 func recordIn(format int, r health.PrimaryRecord) health.PrimaryRecord {
 	if format < endedFormat {
 		clear(r.Ended[:])
+		r.Fences = slices.Clone(r.Fences)
+		for i := range r.Fences {
+			r.Fences[i].Expires = false
+		}
 	}
 	if format < identityFormat {
 		r.Failover = false
