@@ -122,8 +122,8 @@ func (e *Election) Observe(addr netip.AddrPort, o Observation, c Requirement) (e
 	return err
 }
 
-// OnChange sets a function that is called whenever the result of Primary, IsPrimary or MultiWriter changes. It must not
-// block or call methods of e.
+// OnChange sets a function that is called whenever the result of Primary, IsPrimary, TakeStranded or MultiWriter
+// changes. It must not block or call methods of e.
 func (e *Election) OnChange(f func()) { e.change(func(time.Time) { e.onChange = f }) }
 
 // SetMembers replaces what is known about the servers of the service.
@@ -197,6 +197,21 @@ func (e *Election) PrimaryAddr() netip.AddrPort {
 // IsPrimary reports whether an address leads to the recorded primary, as far as its last response shows.
 func (e *Election) IsPrimary(addr netip.AddrPort) bool {
 	return read(e, func(p *core) bool { return addr == p.At || p.isPrimary(addr) })
+}
+
+// HasTwin reports whether an address is one of several that lead to the primary.
+func (e *Election) HasTwin(addr netip.AddrPort) bool {
+	return read(e, func(p *core) bool { return p.hasTwin(addr) })
+}
+
+// TakeStranded reports whether Standing.Stranded of an address has changed since the last call.
+func (e *Election) TakeStranded(addr netip.AddrPort) (stranded bool) {
+	e.change(func(time.Time) {
+		if s := e.core.Servers[addr]; s != nil {
+			stranded, s.mustClose = s.mustClose, false
+		}
+	})
+	return stranded
 }
 
 // MultiWriter reports whether all servers accept writes, as in Galera. They then all pass the check, and the caller has

@@ -113,7 +113,7 @@ func (p *core) probedSince(t time.Time, skip *peer) bool {
 // successor returns a claimant that was promoted from the primary, or zero.
 func (p *core) successor(claimants []netip.AddrPort) (next netip.AddrPort) {
 	for _, addr := range claimants {
-		if p.succeeds(addr) && (!next.IsValid() || p.Servers[addr].Lineage.follows(p.Servers[next].Lineage)) {
+		if p.succeeds(addr) && (!next.IsValid() || p.Servers[addr].Lineage.Follows(p.Servers[next].Lineage)) {
 			next = addr
 		}
 	}
@@ -132,7 +132,7 @@ func (p *core) succeeds(addr netip.AddrPort) bool {
 func (p *core) descends(s *peer) bool {
 	last, current := p.Record.Lineage, p.Servers[p.At]
 	switch {
-	case s.Lineage.follows(last):
+	case s.Lineage.Follows(last):
 		return true
 	case s.Parent == 0:
 		return false
@@ -147,7 +147,7 @@ func (s *peer) provesPromotion() bool { return s.PromotedLive || !s.Promoted.IsZ
 
 // supersedes reports whether the data of two claimants show that s was promoted later.
 func (s *peer) supersedes(o *peer) bool {
-	return s.Lineage.follows(o.Lineage) || (s.Parent != 0 && s.Parent == o.Lineage.History && s.provesPromotion())
+	return s.Lineage.Follows(o.Lineage) || (s.Parent != 0 && s.Parent == o.Lineage.History && s.provesPromotion())
 }
 
 // outranks reports whether s wins against o if neither is the recorded primary. A promotion with far older data does not
@@ -242,7 +242,7 @@ func (p *core) objection(addr netip.AddrPort, now time.Time) string {
 		return "the service's name has moved from it to " + last + ", and an answer within one TTL of that may be cached"
 	case f.Left && kind == Rival:
 		return "the service's name has moved from it to " + last + ", possibly in a failover"
-	case kind == Replaced, r.Lineage.follows(s.Lineage):
+	case kind == Replaced, r.Lineage.Follows(s.Lineage):
 		return "it was replaced by " + last + ", which was promoted later"
 	case demoted && !current.Replicates && (kind == Rival || s.OnlyStopped) && s.lacksGTIDsOf(current):
 		return "it lacks transactions that " + last + " has"

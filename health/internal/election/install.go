@@ -11,7 +11,7 @@ import (
 func (p *core) elect(addr netip.AddrPort, now time.Time) {
 	s := p.Servers[addr]
 	var former Fence
-	replaces := p.primaryListed() || s.WasReplica || s.PromotedLive || s.Lineage.follows(p.Record.Lineage)
+	replaces := p.primaryListed() || s.WasReplica || s.PromotedLive || s.Lineage.Follows(p.Record.Lineage)
 	if replaces && !p.isRestartedPrimary(s) {
 		former = p.fenceForFormer(addr)
 	}

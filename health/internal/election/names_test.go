@@ -297,6 +297,35 @@ func TestAllAddressesOfAReplacedPrimaryFail(t *testing.T) {
 	})
 }
 
+func TestStrandedSessionsAreReportedOnce(t *testing.T) {
+	s := newNamedService(t, engines["postgres"])
+	old, next := s.primary("ab"), s.replica("c")
+	n := s.node(PrimaryRecord{})
+	n.expect("ab")
+	a, b := serverAddr("a"), serverAddr("b")
+	if !n.peers.HasTwin(a) || !n.peers.HasTwin(b) || n.peers.HasTwin(serverAddr("c")) {
+		t.Error("only a and b should have a twin")
+	}
+	s.reboot(old, "ab")
+	n.expect("ab")
+	if n.peers.TakeStranded(a) {
+		t.Error("a restart has stranded sessions")
+	}
+
+	s.failOver(old, next)
+	next.Stranded = old.Run
+	s.servers["a"], s.servers["c"] = next, nil
+	n.expect("a")
+	if !n.peers.TakeStranded(a) {
+		t.Error("the sessions at a stay on the former primary")
+	}
+	s.servers["b"] = next
+	n.expect("ab")
+	if n.peers.TakeStranded(a) || n.peers.TakeStranded(b) {
+		t.Error("sessions on the new primary would be closed")
+	}
+}
+
 func TestNameAlternatesBetweenAddressesOfOneInstance(t *testing.T) {
 	eachEngine(t, func(t *testing.T, s *namedService) {
 		s.primary("ab")

@@ -60,8 +60,8 @@ func Fingerprint(id string) uint64 {
 // claim returns the checksum for Fence.Claim.
 func (l Lineage) claim() uint32 { return max(uint32(Fingerprint(fmt.Sprint(l))), 1) }
 
-// follows reports whether l is a later timeline than old, of the same system.
-func (l Lineage) follows(old Lineage) bool {
+// Follows reports whether l is a later timeline than old, of the same system.
+func (l Lineage) Follows(old Lineage) bool {
 	return old.Timeline > 0 && l.Timeline > old.Timeline && (l.System == old.System || l.System == 0 || old.System == 0)
 }
 

@@ -40,7 +40,7 @@ func (p *core) standbyAhead(s *peer) (position uint64, proven bool) {
 // mayHaveLeft reports whether a standby may be on a later timeline than the primary that it still names.
 func (p *core) mayHaveLeft(standby, primary *peer) bool {
 	for _, o := range p.Servers {
-		if o.Lineage.follows(primary.Lineage) {
+		if o.Lineage.Follows(primary.Lineage) {
 			return true
 		}
 	}

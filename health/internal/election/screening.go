@@ -201,7 +201,7 @@ func (p *core) describe(addrs []netip.AddrPort) eligibility.Service {
 		}
 		ahead, proven := p.standbyAhead(s)
 		server.MayBeRewound = ahead != 0
-		server.Rewound = proven || (server.Recorded && (r.Directory.Rewound || r.Lineage.follows(s.Lineage)))
+		server.Rewound = proven || (server.Recorded && (r.Directory.Rewound || r.Lineage.Follows(s.Lineage)))
 		if primary := p.Servers[recorded]; primary != nil {
 			server.Replays = s.replays(primary)
 		}

@@ -122,6 +122,10 @@ type task struct {
 	deposed bool   // another server has become the primary, and no probe has reported that yet
 	result  string // the last one of a server that claims the role; a change causes another probe
 	resumed bool   // its last response came to the previous process
+
+	responded bool   // a probe of this process has returned its role
+	stranded  uint64 // the last Standing.Stranded
+	mustClose bool   // see Election.TakeStranded
 }
 
 // responds reports whether the last probe returned the role of the server.
@@ -366,6 +370,7 @@ func (p *core) noteFailure(addr netip.AddrPort, o Observation, fall int) {
 func (p *core) noteResponse(addr netip.AddrPort, o Observation) {
 	s, st := p.Servers[addr], o.Standing
 	s.resume(st)
+	p.noteStranded(addr, st.Stranded)
 	if differ(s.Occupant.Run, checksum(st.Run)) {
 		p.forgetTwins(s)
 	}
@@ -407,6 +412,16 @@ func (p *core) noteResponse(addr netip.AddrPort, o Observation) {
 	s.Counted = 0
 	p.locate()
 	p.reviewFence(addr, o.End)
+}
+
+// noteStranded has the sessions at an address closed if they have stayed on a replaced primary. A new or fenced address
+// has no such sessions.
+func (p *core) noteStranded(addr netip.AddrPort, run uint64) {
+	s := p.Servers[addr]
+	if run != 0 && run != s.stranded && s.responded && p.fence(addr).Kind == Lifted {
+		s.mustClose, p.effects.changed = true, true
+	}
+	s.stranded, s.responded = run, true
 }
 
 // judge returns nil if a server that has just responded is what the check requires.

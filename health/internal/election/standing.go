@@ -17,6 +17,10 @@ type Standing struct {
 	Run      uint64 // identifies the running instance at any of its addresses
 	Self     uint64 // MySQL: identifies the server across restarts
 
+	// Stranded is the Run of the latest primary that has kept its sessions at this address when a promoted server
+	// replaced it there.
+	Stranded uint64 `json:"-"`
+
 	Started time.Time // MySQL, Redis: when its process started, by this host's clock; zero = unknown
 
 	Evidence

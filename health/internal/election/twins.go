@@ -50,6 +50,16 @@ func (p *core) forgetTwins(s *peer) {
 
 func (s *peer) isTwin() bool { return s.TwinOf.IsValid() }
 
+// hasTwin implements Election.HasTwin.
+func (p *core) hasTwin(addr netip.AddrPort) bool {
+	for other := range p.Servers {
+		if other != addr && p.isPrimary(other) {
+			return p.isPrimary(addr)
+		}
+	}
+	return false
+}
+
 // screenTwins gives each twin the verdict about the data of its server.
 func (p *core) screenTwins() {
 	for _, s := range p.Servers {

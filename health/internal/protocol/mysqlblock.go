@@ -1,13 +1,8 @@
 package protocol
 
-import "time"
-
 // MySQL and MariaDB block an address after max_connect_errors aborted handshakes, and only a login resets the count.
 // Clients share weir's address, so the longest time between two logins of the check limits how many connections a
 // second port monitors may open.
-
-// mysqlSessionLifetime makes each probe log in at the default interval.
-const mysqlSessionLifetime = time.Second
 
 // resetsErrorCount reports whether a Prober or a login logs in to MySQL.
 func resetsErrorCount(check any) bool {

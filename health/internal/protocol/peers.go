@@ -29,6 +29,10 @@ func (p *Peers) PrimaryAddr() netip.AddrPort { return p.election.PrimaryAddr() }
 // IsPrimary reports whether an address leads to the recorded primary, which can have several.
 func (p *Peers) IsPrimary(addr netip.AddrPort) bool { return p.election.IsPrimary(addr) }
 
+// TakeStranded reports, once, that the open sessions at an address have stayed on a replaced primary, although new
+// sessions reach its successor. The function of OnChange is called when that happens.
+func (p *Peers) TakeStranded(addr netip.AddrPort) bool { return p.election.TakeStranded(addr) }
+
 // SetMembers replaces what is known about the servers of the service.
 func (p *Peers) SetMembers(m election.Members) { p.election.SetMembers(m) }
 

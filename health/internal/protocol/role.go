@@ -70,6 +70,7 @@ func (p roleProber) probeRole(ctx context.Context, req Request) error {
 	defer p.sessions.leave(s, nil)
 	ctx, interrupt := context.WithCancel(ctx)
 	defer interrupt()
+	s.hasTwin.Store(p.peers.HasTwin(req.Addr))
 	o := election.Observation{Start: time.Now(), Detection: req.Detection}
 	o.Standing, o.Err = s.standing(ctx, p.peers.Begin(req.Addr, interrupt), req.Limit)
 	o.Rejected = p.sessions.rejection(req.Addr, p.login) != ""

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -64,6 +65,8 @@ type session struct {
 	followers []*election.Follower // guarded by all.mu
 	rejection string               // why the server has rejected the last login, if it has; guarded by all.mu
 
+	hasTwin atomic.Bool // see election.Election.HasTwin
+
 	turn chan struct{} // capacity 1: held by the one who asks, and guards the rest
 	conv *conversation // nil = none
 	last election.Standing
@@ -73,6 +76,7 @@ type session struct {
 
 	hungUp  bool               // conversation.hungUp of the last conversation that has ended
 	lost    uint64             // counts conversations that ended unplanned, from a start that no other session has
+	begun   time.Time          // when conv has logged in
 	renewAt time.Time          // when conv is to be replaced
 	denied  bool               // the last login to replace it was refused
 	refused map[string]refusal // by question
@@ -84,6 +88,8 @@ type session struct {
 	full    bool         // the last login has found the server at its connection limit
 	overdue bool         // the last login to replace conv has timed out
 	role    failure.Role // as last reported while logins worked
+
+	successor successorWatch
 
 	loginErr error     // with which the server has rejected the last login
 	retryAt  time.Time // until then, loginErr is the result of every login
@@ -98,6 +104,8 @@ type refusal struct {
 const (
 	// sessionLifetime is the time after which a check logs in again. A server can serve its sessions and yet accept no new ones.
 	sessionLifetime = 5 * time.Second
+	// shortSessionLifetime makes each probe log in at the default interval.
+	shortSessionLifetime = time.Second
 	// refusalPause is the time after which a refused query or a refused second login is repeated.
 	refusalPause = time.Minute
 	// rejectionPause is the minimum time between rejected logins. Waiting clients cause many more probes than that.
@@ -185,6 +193,7 @@ func (s *session) standing(ctx context.Context, notBefore time.Time, limit *Limi
 	case s.err == nil:
 		s.bye = nil
 		s.role = s.last.Role
+		s.last.Stranded = s.successor.note(s.last)
 		if before.Role != s.last.Role {
 			s.changed()
 		}
@@ -291,10 +300,17 @@ func (s *session) noteRefusal(question []byte, a answer) {
 	s.refused[string(question)] = refusal{a, time.Now().Add(refusalPause)}
 }
 
+// mustRenew reports whether a new login is due. A pooler that is pointed at another server keeps open sessions on the
+// former one. If the primary has several addresses, clients write to both servers until a login shows that.
+func (s *session) mustRenew() bool {
+	early := s.hasTwin.Load() && !s.denied && !s.full && time.Since(s.begun) >= shortSessionLifetime
+	return early || !time.Now().Before(s.renewAt)
+}
+
 // renew replaces the conversation if that is due. If the server only refuses the account, for example at its connection limit, the old
 // conversation continues. After any other failure, each probe tries again.
 func (s *session) renew(ctx context.Context) error {
-	if time.Now().Before(s.renewAt) {
+	if !s.mustRenew() {
 		return nil
 	}
 	if s.overdue || s.slow.timeout != nil { // the old conversation needs time too
@@ -308,6 +324,7 @@ func (s *session) renew(ctx context.Context) error {
 	case errors.As(err, new(pendingLoginError)) && !s.slow.failed:
 		return nil
 	case err == nil:
+		s.successor.askOld(ctx, s.login, s.conv)
 		if s.conv.ended() {
 			s.lost++
 		}
@@ -377,10 +394,10 @@ func (a *Sessions) rejection(addr netip.AddrPort, l login) string {
 func (s *session) start(conv *conversation) {
 	lifetime := sessionLifetime
 	if resetsErrorCount(s.login) {
-		lifetime = mysqlSessionLifetime
+		lifetime = shortSessionLifetime
 	}
 	s.conv, s.renewAt, s.denied = conv, time.Now().Add(lifetime), false
-	s.overdue = false
+	s.begun, s.overdue = time.Now(), false
 	conv.start(s.changed)
 }
 

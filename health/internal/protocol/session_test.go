@@ -143,17 +143,21 @@ func TestSessionIsRenewed(t *testing.T) {
 		after(time.Second, "", 1)
 		after(sessionLifetime, "", 2)
 
+		s.hasTwin.Store(true)
+		after(shortSessionLifetime, "", 3)
+
 		l.fail = func(context.Context) error { return failure.ErrRoleUnknown } // as at the connection limit
-		after(sessionLifetime, "", 3)
-		after(sessionLifetime, "", 3)
+		after(sessionLifetime, "", 4)
+		after(sessionLifetime, "", 4)
+		s.hasTwin.Store(false)
 
 		l.fail = func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() } // as a hung postmaster
-		after(refusalPause, "deadline", 4)
-		after(time.Second, "", 5) // it may only be slow
-		after(slowLoginLimit, "deadline", 6)
+		after(refusalPause, "deadline", 5)
+		after(time.Second, "", 6) // it may only be slow
+		after(slowLoginLimit, "deadline", 7)
 		synctest.Wait()
 		l.fail = nil
-		after(slowLoginLimit, "", 7)
+		after(slowLoginLimit, "", 8)
 	})
 }
 

@@ -117,6 +117,7 @@ func (h primariesHost) Collected(entries primaries.Entries) {
 	for service, e := range entries {
 		if p := t.pools[service]; p != nil {
 			p.failovers.record.Store(&e.Record)
+			t.closeStranded(p)
 		}
 	}
 	// A former primary that is no longer listed, or whose pool is removed, has no health check to close its sessions.
@@ -132,6 +133,19 @@ func (h primariesHost) Collected(entries primaries.Entries) {
 					t.closer.closeBackend(b, accesslog.BackendDown, item.cause()+otherPrimary)
 				}
 			}
+		}
+	}
+}
+
+// closeStranded closes the sessions that have stayed on a replaced primary behind an address that remains up.
+func (t *Topology) closeStranded(p *Pool) {
+	if !p.elects() {
+		return
+	}
+	for _, b := range p.backends {
+		if p.peers.TakeStranded(b.live.Addr()) && p.Options().CloseOnDown {
+			const cause = "now leads to a promoted server, but kept them on the former primary"
+			t.closer.closeBackend(b, accesslog.BackendDown, cause)
 		}
 	}
 }
